@@ -14,10 +14,10 @@ import (
 )
 
 // runMainEnv is the environment variable that makes this test binary run as reckon.
-const asProgram = "RECKON_TEST_MAIN"
+const runMainEnv = "RECKON_TEST_MAIN"
 
 func TestMain(m *testing.M) {
-	if os.Getenv(asProgram) != "" {
+	if os.Getenv(runMainEnv) != "" {
 		main()
 	}
 	os.Exit(m.Run())
@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 // in order, in one directory, on real clusters.
 func TestPromisedCommands(t *testing.T) {
 	t.Parallel()
-	reckon := tier.Reckon(t)
+	reckon := tier.ReckonPath(t)
 	dir := t.TempDir()
 	for _, c := range transcripts(t, "harness/cli/testdata/promised.md", 8) {
 		run(t, dir, c.command, "PATH="+filepath.Dir(reckon)+string(os.PathListSeparator)+os.Getenv("PATH"))
@@ -35,7 +35,7 @@ func TestPromisedCommands(t *testing.T) {
 }
 
 func TestMakeDrill(t *testing.T) {
-	tier.Wide.Need(t) // .ci/run already runs make drill first
+	tier.Wide.SkipUnlessEnabled(t) // .ci/run already runs make drill first
 	out := run(t, ".", "make drill")
 	for _, want := range []string{"AS PREDICTED, UNSAFE", "BROKEN (as predicted)", "overload  1.5    20               20"} {
 		if !strings.Contains(out, want) {
@@ -58,7 +58,7 @@ func TestTranscripts(t *testing.T) {
 		t.Fatal(err)
 	}
 	link(t, self, filepath.Join(bin, "reckon"))
-	dir := readersPlace(t)
+	dir := newDocsWorkdir(t)
 	for _, page := range append(pages, "README.md") {
 		for _, c := range transcripts(t, page, 0) {
 			t.Run(filepath.Base(page)+"/"+c.command, func(t *testing.T) {
@@ -67,7 +67,7 @@ func TestTranscripts(t *testing.T) {
 				if slices.Contains([]string{"compare", "check", "search"}, strings.Fields(command + " x")[1]) {
 					command += " || test $? = 1" // exit code 1 reports a finding and is expected
 				}
-				out := run(t, dir, command, asProgram+"=1", "PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"))
+				out := run(t, dir, command, runMainEnv+"=1", "PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"))
 				rest := strings.Split(out, "\n")
 				for _, want := range c.output {
 					begin, cut := strings.CutSuffix(want, "...")
@@ -87,7 +87,7 @@ func TestTranscripts(t *testing.T) {
 
 // newDocsWorkdir returns a directory with the files that the docs assume: baselines, manifests, and
 // the first drill file in drills.md.
-func readersPlace(t *testing.T) string {
+func newDocsWorkdir(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "results"), 0o755); err != nil {
@@ -119,7 +119,7 @@ func link(t *testing.T, to, from string) {
 }
 
 // The README must quote the catalogue's count of runs that went as predicted.
-func TestTheReadmeCountsAsTheCatalogueDoes(t *testing.T) {
+func TestReadmeMatchesCatalogueCounts(t *testing.T) {
 	t.Parallel()
 	counts := regexp.MustCompile(`Recorded: (\d+); as predicted: (\d+);`).FindStringSubmatch(read(t, "results/catalogue.md"))
 	if counts == nil {
@@ -179,8 +179,8 @@ func headings(page string) []string {
 // TestShippedDrills runs the drills for the built-in Kubernetes controllers. Every claim must hold
 // on the real controllers.
 func TestShippedDrills(t *testing.T) {
-	tier.Wide.Need(t)
-	reckon := tier.Reckon(t)
+	tier.Wide.SkipUnlessEnabled(t)
+	reckon := tier.ReckonPath(t)
 	for _, name := range []string{"single-replica-restart", "deployments", "revisions", "statefulsets", "evictions"} {
 		t.Run(name, func(t *testing.T) {
 			run(t, t.TempDir(), reckon+" run "+name+" --quiet")
@@ -190,8 +190,8 @@ func TestShippedDrills(t *testing.T) {
 
 // TestKindDrillOnRealPods runs the same drill as `make drill-kind`. Every claim must hold with real
 // pods and requests, and no cluster may remain.
-func TestTheDrillOfRealPods(t *testing.T) {
-	reckon := tier.Kind(t)
+func TestKindDrillOnRealPods(t *testing.T) {
+	reckon := tier.ReckonPathForKind(t)
 	before := run(t, ".", reckon+" cluster list")
 	out := run(t, t.TempDir(), reckon+" run kind --quiet")
 	for _, want := range []string{"3 runs as predicted, ", "Three-way check", "busiest pods (client grpc)"} {
@@ -211,7 +211,7 @@ type transcript struct {
 }
 
 // transcripts parses a page's console blocks. It fails if they have fewer than minCount commands.
-func transcripts(t *testing.T, page string, least int) []transcript {
+func transcripts(t *testing.T, page string, minCount int) []transcript {
 	t.Helper()
 	var out []transcript
 	for _, block := range regexp.MustCompile("(?s)```console\n(.*?)```").FindAllStringSubmatch(read(t, page), -1) {
@@ -225,8 +225,8 @@ func transcripts(t *testing.T, page string, least int) []transcript {
 			}
 		}
 	}
-	if len(out) < least {
-		t.Fatalf("%s has %d commands in console blocks, expected %d", page, len(out), least)
+	if len(out) < minCount {
+		t.Fatalf("%s has %d commands in console blocks, expected %d", page, len(out), minCount)
 	}
 	return out
 }

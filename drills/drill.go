@@ -100,7 +100,7 @@ func Load(source string, text []byte) (*Drill, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := foreign(doc.Root()); err != nil {
+	if err := checkIsDrill(doc.Root()); err != nil {
 		return nil, err
 	}
 	d := &Drill{doc: doc}
@@ -115,7 +115,7 @@ func Load(source string, text []byte) (*Drill, error) {
 
 // checkIsDrill rejects a Kubernetes manifest or Helm chart with a clear message, before its fields
 // are decoded.
-func foreign(root strictyaml.Node) error {
+func checkIsDrill(root strictyaml.Node) error {
 	var of struct{ APIVersion, Kind any }
 	raw, err := root.JSON()
 	if err != nil || json.Unmarshal(raw, &of) != nil {
@@ -246,7 +246,7 @@ func (d *Drill) validateScenarios() error {
 		if err := checkKeys(node, sc, s); err != nil {
 			return err
 		}
-		components = append(components, scenario.Versioned(s, cluster.Offered(cmp.Or(d.Spec.Cluster.Provider, cluster.Default)))...)
+		components = append(components, scenario.VersionedComponents(s, cluster.CapabilitiesOf(cmp.Or(d.Spec.Cluster.Provider, cluster.Default)))...)
 	}
 	return d.checkReleases(slices.Compact(slices.Sorted(slices.Values(components))))
 }
@@ -266,13 +266,13 @@ func (d *Drill) checkReleases(components []string) error {
 
 // checkKeys rejects unknown parameters, matrix keys and guards.
 func checkKeys(node strictyaml.Node, sc Scenario, s scenario.Scenario) error {
-	params := scenario.Names(s.Defaults())
+	params := scenario.ParamNames(s.Defaults())
 	for _, key := range slices.Sorted(maps.Keys(sc.Params)) {
 		if !slices.Contains(params, key) {
 			return node.Find("params", key).Errorf("scenario %s has no parameter %q%s; expected one of %s", sc.Name, key, suggest.Hint(key, params), strings.Join(params, ", "))
 		}
 	}
-	axes := append(scenario.Versioned(s, cluster.Everything()), params...)
+	axes := append(scenario.VersionedComponents(s, cluster.AllCapabilities()), params...)
 	for _, key := range slices.Sorted(maps.Keys(sc.Matrix)) {
 		if !slices.Contains(axes, key) {
 			return node.Find("matrix", key).Errorf("neither a component nor a parameter of scenario %s%s; expected one of %s", sc.Name, suggest.Hint(key, axes), strings.Join(axes, ", "))
@@ -295,7 +295,7 @@ func checkKeys(node strictyaml.Node, sc Scenario, s scenario.Scenario) error {
 // checkGuard rejects a guard that the scenario does not have.
 func checkGuard(node strictyaml.Node, key string, s scenario.Scenario) error {
 	var guards []string
-	if g, ok := s.(scenario.GuardNames); ok {
+	if g, ok := s.(scenario.GuardProvider); ok {
 		guards = slices.Sorted(maps.Keys(g.Guards()))
 	}
 	switch {

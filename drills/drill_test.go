@@ -78,7 +78,7 @@ func TestInvalidDrillsAreRefused(t *testing.T) {
 }
 
 // acceptedBySchema lists invalid drills whose mistakes a JSON schema cannot express.
-var tooFine = map[string]bool{
+var acceptedBySchema = map[string]bool{
 	"invalid-at-weight-never-reached.yaml":      true,
 	"invalid-controller-manager-newer.yaml":     true,
 	"invalid-controller-manager-two-older.yaml": true,
@@ -131,7 +131,7 @@ func TestSchemaAgreesWithStrictLoading(t *testing.T) {
 			continue
 		}
 		compared++
-		if got := err == nil; got != tooFine[filepath.Base(file)] {
+		if got := err == nil; got != acceptedBySchema[filepath.Base(file)] {
 			t.Errorf("%s: the schema says %v", file, err)
 		}
 	}

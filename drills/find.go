@@ -81,7 +81,7 @@ func IsFile(arg string) bool {
 
 func open(path string) (*Drill, error) {
 	// opening a named pipe could block forever
-	if info, err := os.Stat(path); err == nil && !info.IsDir() && !info.Mode().IsRegular() && !passedOn(path) {
+	if info, err := os.Stat(path); err == nil && !info.IsDir() && !info.Mode().IsRegular() && !isInheritedStream(path) {
 		return nil, fmt.Errorf("reading the drill: %s is no regular file", path)
 	}
 	f, err := os.Open(path)
@@ -94,7 +94,7 @@ func open(path string) (*Drill, error) {
 
 // isInheritedStream reports whether path names a stream that the shell opened, such as standard
 // input or <(command).
-func passedOn(path string) bool {
+func isInheritedStream(path string) bool {
 	path = filepath.Clean(path)
 	return path == "/dev/stdin" || strings.HasPrefix(path, "/dev/fd/") || strings.HasPrefix(path, "/proc/self/fd/")
 }

@@ -44,11 +44,11 @@ func Schema() (*jsonschema.Schema, error) {
 	for _, field := range []string{"kubernetes", "controllerManager"} {
 		spec.Properties["cluster"].Properties[field].Pattern = versionPattern
 	}
-	bound(spec.Properties["cluster"].Properties["nodes"], "1", "1000")
-	bound(spec.Properties["cluster"].Properties["workers"], "0", fmt.Sprint(cluster.MaxWorkers))
+	setBounds(spec.Properties["cluster"].Properties["nodes"], "1", "1000")
+	setBounds(spec.Properties["cluster"].Properties["workers"], "0", fmt.Sprint(cluster.MaxWorkers))
 	spec.Properties["cluster"].Properties["nodeImage"].Pattern = "^([^-].*)?$" // a leading dash would be parsed as a flag
-	bound(spec.Properties["repeat"], "1", "1000")
-	bound(spec.Properties["parallel"], "1", fmt.Sprint(MaxParallel))
+	setBounds(spec.Properties["repeat"], "1", "1000")
+	setBounds(spec.Properties["parallel"], "1", fmt.Sprint(MaxParallel))
 	gate := spec.Properties["gate"].Properties
 	gate["claims"].Enum, gate["guards"].Enum = []any{"fail", "report"}, []any{"fail", "report"}
 	list := spec.Properties["scenarios"]
@@ -70,9 +70,9 @@ func options() (*jsonschema.ForOptions, error) {
 		reflect.TypeFor[rolloutspec.Length](): {
 			Types: []string{"integer", "string"}, Minimum: jsonschema.Ptr(0.0), Pattern: "^([0-9]+|" + durationPattern + ")$",
 		},
-		reflect.TypeFor[deployment.IntOrPercent](): numberOrPercentage(),
-		reflect.TypeFor[intorpercent.Share]():      numberOrPercentage(),
-		reflect.TypeFor[cpumodel.Limit]():          cores(),
+		reflect.TypeFor[deployment.IntOrPercent]():   numberOrPercentage(),
+		reflect.TypeFor[intorpercent.IntOrPercent](): numberOrPercentage(),
+		reflect.TypeFor[cpumodel.Limit]():            cores(),
 	}}
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[rolloutspec.Passed]()) { // the Rollout CRD validates these
 		durations.TypeSchemas[f.Type.Elem()] = &jsonschema.Schema{Type: "object"}
@@ -82,37 +82,37 @@ func options() (*jsonschema.ForOptions, error) {
 		return nil, fmt.Errorf("schema of a canary step: %w", err)
 	}
 	whole.MinProperties, whole.MaxProperties = jsonschema.Ptr(1), jsonschema.Ptr(1)
-	noNull(whole)
-	bound(whole.Properties["setWeight"], "0", "100")
+	forbidNull(whole)
+	setBounds(whole.Properties["setWeight"], "0", "100")
 	scale := whole.Properties["setCanaryScale"].Properties
-	bound(scale["weight"], "0", "100")
-	bound(scale["replicas"], "0", "")
+	setBounds(scale["weight"], "0", "100")
+	setBounds(scale["replicas"], "0", "")
 	step := &jsonschema.Schema{AnyOf: []*jsonschema.Schema{
 		{Type: "integer", Minimum: jsonschema.Ptr(0.0), Maximum: jsonschema.Ptr(100.0)},
-		{Type: "string", Pattern: `^(pause( forever| [0-9]+| ` + durationPattern + `)?|` + strings.Join(rolloutspec.PassedKinds(), "|") + `)$`},
+		{Type: "string", Pattern: `^(pause( forever| [0-9]+| ` + durationPattern + `)?|` + strings.Join(rolloutspec.SkippedStepKinds(), "|") + `)$`},
 		whole,
 	}}
 	durations.TypeSchemas[reflect.TypeFor[rolloutspec.Step]()] = step
 	move, err := moveSchema(durations)
-	durations.TypeSchemas[reflect.TypeFor[rollout.Move]()] = move
+	durations.TypeSchemas[reflect.TypeFor[rollout.ScriptMove]()] = move
 	return durations, err
 }
 
 // moveSchema returns the schema of a move, which is a keyword, a phrase or a mapping.
 func moveSchema(options *jsonschema.ForOptions) (*jsonschema.Schema, error) {
-	whole, err := jsonschema.ForType(reflect.TypeOf(rollout.Move{}.Shape()), options)
+	whole, err := jsonschema.ForType(reflect.TypeOf(rollout.ScriptMove{}.Shape()), options)
 	if err != nil {
 		return nil, fmt.Errorf("schema of a move: %w", err)
 	}
-	noNull(whole)
+	forbidNull(whole)
 	whole.MinProperties = jsonschema.Ptr(1)
 	for _, field := range []string{"lose", "regain"} {
 		whole.Properties[field].Properties["of"].Enum = anys(rollout.Roles())
-		bound(whole.Properties[field].Properties["pods"], "1", "")
+		setBounds(whole.Properties[field].Properties["pods"], "1", "")
 	}
 	return &jsonschema.Schema{AnyOf: []*jsonschema.Schema{
-		{Type: "string", Enum: anys(rollout.Words())},
-		{Type: "string", Pattern: rollout.Pattern},
+		{Type: "string", Enum: anys(rollout.Keywords())},
+		{Type: "string", Pattern: rollout.MovePattern},
 		whole,
 	}}, nil
 }
@@ -142,7 +142,7 @@ const (
 )
 
 // setBounds sets the minimum and maximum from struct tag values. An empty value means no limit.
-func bound(s *jsonschema.Schema, low, high string) {
+func setBounds(s *jsonschema.Schema, low, high string) {
 	if v, err := strconv.ParseFloat(low, 64); err == nil {
 		s.Minimum = &v
 	}
@@ -152,7 +152,7 @@ func bound(s *jsonschema.Schema, low, high string) {
 }
 
 // forbidNull removes the null type that pointers and slices add, because Load rejects null.
-func noNull(s *jsonschema.Schema) {
+func forbidNull(s *jsonschema.Schema) {
 	if s == nil {
 		return
 	}
@@ -163,9 +163,9 @@ func noNull(s *jsonschema.Schema) {
 		s.Types, s.Type = nil, s.Types[0]
 	}
 	for _, property := range s.Properties {
-		noNull(property)
+		forbidNull(property)
 	}
-	noNull(s.Items)
+	forbidNull(s.Items)
 }
 
 // scenarioSchema returns the schema of one scenario's parameters, matrix keys and guards.
@@ -175,7 +175,7 @@ func scenarioSchema(s scenario.Scenario, options *jsonschema.ForOptions) (*jsons
 		return nil, fmt.Errorf("schema of scenario %s: %w", s.Name(), err)
 	}
 	params.Required = nil
-	for _, p := range scenario.Describe(s.Defaults()) {
+	for _, p := range scenario.DescribeParams(s.Defaults()) {
 		if property := params.Properties[p.Name]; property != nil {
 			property.Description = p.Doc
 		}
@@ -191,27 +191,27 @@ func scenarioSchema(s scenario.Scenario, options *jsonschema.ForOptions) (*jsons
 			params.PropertyOrder = slices.DeleteFunc(params.PropertyOrder, func(property string) bool { return property == name })
 			continue
 		}
-		bound(property, f.Tag.Get("min"), f.Tag.Get("max"))
+		setBounds(property, f.Tag.Get("min"), f.Tag.Get("max"))
 		if enum := f.Tag.Get("enum"); enum != "" {
 			property.Enum = anys(strings.Split(enum, ","))
 		}
 	}
-	noNull(params)
-	matrix := &jsonschema.Schema{Type: "object", Properties: map[string]*jsonschema.Schema{}, AdditionalProperties: never()}
-	for _, component := range scenario.Versioned(s, cluster.Everything()) {
+	forbidNull(params)
+	matrix := &jsonschema.Schema{Type: "object", Properties: map[string]*jsonschema.Schema{}, AdditionalProperties: falseSchema()}
+	for _, component := range scenario.VersionedComponents(s, cluster.AllCapabilities()) {
 		matrix.Properties[component] = listOf(&jsonschema.Schema{Type: "string", Pattern: versionPattern})
 	}
 	for name, schema := range params.Properties {
 		matrix.Properties[name] = listOf(schema.CloneSchemas())
 	}
-	guards := &jsonschema.Schema{Type: "object", Properties: map[string]*jsonschema.Schema{}, AdditionalProperties: never()}
-	if g, ok := s.(scenario.GuardNames); ok {
+	guards := &jsonschema.Schema{Type: "object", Properties: map[string]*jsonschema.Schema{}, AdditionalProperties: falseSchema()}
+	if g, ok := s.(scenario.GuardProvider); ok {
 		for _, name := range slices.Sorted(maps.Keys(g.Guards())) {
 			guards.Properties[name] = &jsonschema.Schema{Type: "number", Minimum: jsonschema.Ptr(0.0), Description: g.Guards()[name]}
 		}
 	}
 	return &jsonschema.Schema{
-		Type: "object", Description: s.Summary(), Required: []string{"name"}, AdditionalProperties: never(),
+		Type: "object", Description: s.Summary(), Required: []string{"name"}, AdditionalProperties: falseSchema(),
 		Properties: map[string]*jsonschema.Schema{
 			"name":   {Enum: []any{s.Name()}},
 			"label":  {Type: "string", MaxLength: jsonschema.Ptr(40)},
@@ -225,7 +225,7 @@ func listOf(items *jsonschema.Schema) *jsonschema.Schema {
 }
 
 // falseSchema returns a schema that matches nothing. It is used to forbid additional properties.
-func never() *jsonschema.Schema { return &jsonschema.Schema{Not: &jsonschema.Schema{}} }
+func falseSchema() *jsonschema.Schema { return &jsonschema.Schema{Not: &jsonschema.Schema{}} }
 
 func anys(names []string) []any {
 	out := make([]any, len(names))

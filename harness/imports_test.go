@@ -82,7 +82,7 @@ func within(path, root string) bool { return path == root || strings.HasPrefix(p
 
 // forbidDependencies fails the test if a package that matches the pattern depends on one of the
 // roots, directly or indirectly.
-func refuse(t *testing.T, pattern string, roots []string) {
+func forbidDependencies(t *testing.T, pattern string, roots []string) {
 	t.Helper()
 	for _, p := range matching(t, pattern) {
 		for _, dep := range p.Deps {
@@ -98,7 +98,7 @@ func TestPurePackagesReachNoCluster(t *testing.T) {
 	for _, pattern := range pure {
 		t.Run(pattern, func(t *testing.T) {
 			t.Parallel()
-			refuse(t, pattern, append(slices.Clone(cluster), framework[:2]...))
+			forbidDependencies(t, pattern, append(slices.Clone(cluster), framework[:2]...))
 		})
 	}
 }
@@ -198,7 +198,7 @@ func TestGinkgoStaysInItsPlace(t *testing.T) {
 }
 
 // Judging a recording must not depend on when, where or how often it is done.
-func TestPurePackagesAskNoClock(t *testing.T) {
+func TestPurePackagesUseNoClock(t *testing.T) {
 	t.Parallel()
 	forbidden := map[string][]string{
 		"time": {"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "NewTimer", "NewTicker", "Tick"},

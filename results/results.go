@@ -23,7 +23,7 @@ const Baselines = "results/baselines"
 //go:embed baselines/revisions/*/recording.jsonl.zst
 //go:embed baselines/statefulsets/*/recording.jsonl.zst
 //go:embed baselines/evictions/*/recording.jsonl.zst
-var carried embed.FS
+var embedded embed.FS
 
 // Open opens an embedded file by its path in the repository.
 func Open(name string) (fs.File, error) {
@@ -31,12 +31,12 @@ func Open(name string) (fs.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return carried.Open(filepath.ToSlash(below))
+	return embedded.Open(filepath.ToSlash(below))
 }
 
 // EmbeddedRuns returns the repository paths of the embedded run directories.
-func Runs() []string {
-	recordings, err := fs.Glob(carried, path.Base(Baselines)+"/*/*/*")
+func EmbeddedRuns() []string {
+	recordings, err := fs.Glob(embedded, path.Base(Baselines)+"/*/*/*")
 	if err != nil {
 		panic(err) // the pattern is a constant
 	}

@@ -13,39 +13,39 @@ import (
 func TestAlteredRecordingsOfAppliesBreakTheirClaims(t *testing.T) {
 	t.Parallel()
 	const apply, budget = "../results/baselines/applies/autoscaled-apply-field-kept-1", "../results/baselines/applies/shared-budget-one-pod-each-1"
-	set := func(resource string, match func(*series.View) bool, value any, path ...string) func(*enginetest.Tape) {
-		return func(tp *enginetest.Tape) {
+	set := func(resource string, match func(*series.View) bool, value any, path ...string) func(*enginetest.Recording) {
+		return func(tp *enginetest.Recording) {
 			for i, f := range tp.Facts {
-				if f.Object != nil && tp.Is(i, func(o *recording.Object, v *series.View) bool { return o.Resource == resource && match(v) }) {
+				if f.Object != nil && tp.Matches(i, func(o *recording.Object, v *series.View) bool { return o.Resource == resource && match(v) }) {
 					tp.Set(i, value, path...)
 				}
 			}
 		}
 	}
-	granted := func(tp *enginetest.Tape) {
+	granted := func(tp *enginetest.Recording) {
 		for _, f := range tp.Facts {
 			if f.Call != nil && f.Call.Code == 429 {
 				f.Call.Code = 201
 			}
 		}
 	}
-	waits := func(tp *enginetest.Tape) {
+	waits := func(tp *enginetest.Recording) {
 		update := tp.StepBegin(workload.StepUpdate)
-		tp.Keep(func(i int, f *recording.Fact) bool {
+		tp.Keep(func(i int, f *recording.Record) bool {
 			return i < update || f.Object == nil || f.Object.Name != "drill-b-0"
 		})
 	}
 	for _, c := range []struct {
 		name, of, claim string
-		alter           func(*enginetest.Tape)
+		alter           func(*enginetest.Recording)
 	}{
 		{"four more", apply, "replicas", set(workload.Deployments, func(v *series.View) bool { return *v.Spec.Replicas == 6 }, 7, "spec", "replicas")},
 		{"one set waits", budget, "floor", waits},
-		{"updates do not count", budget, "allowed", set(workload.Budgets, func(*series.View) bool { return true }, 1, "status", "disruptionsAllowed")},
+		{"updates do not count", budget, "allowed", set(workload.PDBs, func(*series.View) bool { return true }, 1, "status", "disruptionsAllowed")},
 		{"the eviction is granted", budget, "answer", granted},
 		{"new pods are never ready", budget, "final-ready",
 			set(workload.Pods, func(v *series.View) bool { return v.Metadata.Labels[driver.VersionLabel] == workload.V2 }, []any{}, "status", "conditions")},
 	} {
-		enginetest.AlterBreaks(t, c.name, c.of, c.alter, c.claim)
+		enginetest.AssertTamperingBreaks(t, c.name, c.of, c.alter, c.claim)
 	}
 }

@@ -39,22 +39,22 @@ func unheld(v judge.Verdict) (out []string) {
 	return out
 }
 
-func wantNoDifference(t *testing.T, run report.Run) {
+func wantNoDifference(t *testing.T, run report.RunData) {
 	t.Helper()
-	same, err := engine.Comparable(run)
+	same, err := engine.ToComparable(run)
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := compare.Sides("A", []compare.Run{same}, "B", []compare.Run{same}, compare.Options{})
+	got, err := compare.Sides("A", []compare.JudgedRun{same}, "B", []compare.JudgedRun{same}, compare.Options{})
 	if err != nil || len(got.Cells) != 1 {
 		t.Fatalf("compared with itself: %d cells, %v", len(got.Cells), err)
 	}
 	c := got.Cells[0]
 	if run.Verdict.Scenario == (kubernetesupgrade.Scenario{}).Name() { // replacing the API server interrupts every watch
-		c.Varies = slices.DeleteFunc(c.Varies, func(v compare.Varied) bool { return v.Kind == compare.Transition })
+		c.Varies = slices.DeleteFunc(c.Varies, func(v compare.Variation) bool { return v.Kind == compare.Transition })
 	}
 	if run.Verdict.Outcome == judge.Undecided { // a comparison reports such claims as unsure
-		c.Varies = slices.DeleteFunc(c.Varies, func(v compare.Varied) bool { return v.Unsure })
+		c.Varies = slices.DeleteFunc(c.Varies, func(v compare.Variation) bool { return v.Unreliable })
 	}
 	if len(c.Differences)+len(c.Unsettled)+len(c.Varies) > 0 {
 		t.Errorf("compared with itself: %+v", c)
@@ -111,7 +111,7 @@ func TestBaselines(t *testing.T) {
 		name := strings.TrimPrefix(string(dir), baselines)
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			run, err := engine.Judge(dir, engine.Prediction)
+			run, err := engine.Judge(dir, engine.PredictFromHeader)
 			if err != nil {
 				t.Fatal(err)
 			}

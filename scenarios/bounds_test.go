@@ -14,10 +14,10 @@ func TestAQuietPeriodTooShortToTellIsRefused(t *testing.T) {
 	t.Parallel()
 	for _, s := range scenarios.All() {
 		// The quiet period of istiod-throttle precedes the script, and no claim depends on it.
-		if !slices.Contains(scenario.Names(s.Defaults()), "quiet") || s.Name() == "istiod-throttle" {
+		if !slices.Contains(scenario.ParamNames(s.Defaults()), "quiet") || s.Name() == "istiod-throttle" {
 			continue
 		}
-		params, err := scenario.With(s.Defaults(), "quiet", []byte(`"999ms"`))
+		params, err := scenario.WithParam(s.Defaults(), "quiet", []byte(`"999ms"`))
 		if err == nil {
 			err = scenario.CheckBounds(params)
 		}
@@ -40,14 +40,14 @@ func TestAFleetThatCannotBePlayedIsRefused(t *testing.T) {
 		{"replicas", "0", "replicas: 0 is too small", false},
 	} {
 		s := connections.RestartScenario{}
-		params, err := scenario.With(s.Defaults(), c.name, []byte(c.value))
+		params, err := scenario.WithParam(s.Defaults(), c.name, []byte(c.value))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := scenario.Ask(s, scenario.Input{Params: params}); err == nil || !strings.HasPrefix(err.Error(), c.want) {
+		if _, err := scenario.Evaluate(s, scenario.Input{Params: params}); err == nil || !strings.HasPrefix(err.Error(), c.want) {
 			t.Errorf("%s=%s: %v", c.name, c.value, err)
 		}
-		if err := scenario.CheckRecorded(params); (err == nil) != c.recorded {
+		if err := scenario.CheckRecordedBounds(params); (err == nil) != c.recorded {
 			t.Errorf("%s=%s in a recording: %v", c.name, c.value, err)
 		}
 	}

@@ -44,13 +44,13 @@ func All() []scenario.Scenario {
 		upgradenoop.Scenario{},
 		upgrademidflight.Scenario{},
 		kubernetesupgrade.Scenario{},
-		scripted.Deployment{},
+		scripted.DeploymentScenario{},
 		deployments.RollingUpdateScenario{},
 		deployments.ScalingScenario{},
 		deployments.SingleReplicaRestartScenario{},
 		deployments.StalledUpdateScenario{},
 		revisions.Scenario{},
-		scripted.StatefulSet{},
+		scripted.StatefulSetScenario{},
 		statefulsetpartition.Scenario{},
 		eviction.Scenario{},
 		eviction.SharedBudgetScenario{},
@@ -86,7 +86,7 @@ func Get(name string) (scenario.Scenario, error) {
 
 // Recorded is like Get, but also knows the scenarios of imported recordings.
 func Recorded(name string) (scenario.Scenario, error) {
-	for _, s := range []scenario.Scenario{imported.Log{}, imported.Gauges{}} {
+	for _, s := range []scenario.Scenario{imported.LogScenario{}, imported.GaugesScenario{}} {
 		if s.Name() == name {
 			return s, nil
 		}

@@ -31,7 +31,7 @@ func TestTrackRecord(t *testing.T) {
 func TestBaselinesPage(t *testing.T) {
 	t.Parallel()
 	var got bytes.Buffer
-	if err := trackrecord.Index(&got, committed(t)); err != nil {
+	if err := trackrecord.WriteIndex(&got, committed(t)); err != nil {
 		t.Fatal(err)
 	}
 	wantCurrent(t, baselines+"README.md", got.Bytes())
@@ -94,13 +94,13 @@ func wantCurrent(t *testing.T, page string, got []byte) {
 }
 
 // committed returns the verdicts of all committed recordings.
-func committed(t *testing.T) []trackrecord.Recorded {
+func committed(t *testing.T) []trackrecord.Baseline {
 	t.Helper()
 	files, err := filepath.Glob(baselines + "*/*/" + engine.VerdictFile)
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no baselines: %v", err)
 	}
-	out := make([]trackrecord.Recorded, len(files))
+	out := make([]trackrecord.Baseline, len(files))
 	for i, file := range files {
 		out[i].Dir = strings.TrimPrefix(filepath.Dir(file), "../results/")
 		text, err := os.ReadFile(file)

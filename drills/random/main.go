@@ -25,7 +25,7 @@ spec:
   scenarios:
 `
 
-const mostMoves = 8
+const maxMoves = 8
 
 // longDelay is a scale-down delay, in seconds, that outlasts a script.
 const longDelay = 600
@@ -37,7 +37,7 @@ func main() {
 	flag.Parse()
 	fmt.Print(head)
 	for n := range *scripts {
-		params, err := cell(rand.New(rand.NewPCG(*seed, n)), *version)
+		params, err := randomParams(rand.New(rand.NewPCG(*seed, n)), *version)
 		if err != nil {
 			log.Fatal(err)
 		}
@@ -51,21 +51,21 @@ func pick[T any](random *rand.Rand, of ...T) T { return of[random.IntN(len(of))]
 // rarely complete one, so most scripts with a long scale-down delay also promote it: the moves
 // that follow then meet an old ReplicaSet that still has its pods.
 func opening(random *rand.Rand, p *rollout.Params) rollout.Script {
-	moves := rollout.Script{{Word: rollout.Update}}
+	moves := rollout.Script{{Keyword: rollout.MoveUpdate}}
 	if p.ScaleDownDelay < longDelay || random.IntN(4) == 0 {
 		return moves
 	}
-	moves = append(moves, rollout.Move{Word: rollout.PromoteFull})
+	moves = append(moves, rollout.ScriptMove{Keyword: rollout.MovePromoteFull})
 	if random.IntN(2) == 0 {
 		replicas := p.Replicas + pick(random, -1, 1, 2)
-		moves = append(moves, rollout.Move{Details: rollout.Details{Scale: &replicas}})
+		moves = append(moves, rollout.ScriptMove{Details: rollout.Details{Scale: &replicas}})
 	}
 	return moves
 }
 
 // randomParams draws parameters until the scenario accepts them. Rollouts are small, because pods
 // become ready one at a time.
-func cell(random *rand.Rand, version string) (string, error) {
+func randomParams(random *rand.Rand, version string) (string, error) {
 	rules, _ := rollouts.RulesFor(version)
 	for {
 		p := &rollout.Params{
@@ -79,9 +79,9 @@ func cell(random *rand.Rand, version string) (string, error) {
 		if err := json.Unmarshal([]byte(steps), &p.Steps); err != nil {
 			return "", err
 		}
-		p.Script = (&rolloutsearch.Rollout{Rules: rules, Spec: p.Model()}).Random(random, opening(random, p), 1+random.IntN(mostMoves-1))
+		p.Script = (&rolloutsearch.SearchTarget{Rules: rules, Spec: p.Model()}).RandomScript(random, opening(random, p), 1+random.IntN(maxMoves-1))
 		if (rollout.Scenario{}).Check(p, map[string]string{scenario.ArgoRollouts: version}) == nil {
-			return strings.ReplaceAll(strings.Join(scenario.Settings(rollout.Scenario{}.Defaults(), p), ", "), "=", ": "), nil
+			return strings.ReplaceAll(strings.Join(scenario.NonDefaultSettings(rollout.Scenario{}.Defaults(), p), ", "), "=", ": "), nil
 		}
 	}
 }

@@ -39,7 +39,7 @@ func reckon(b *testing.B, args ...string) {
 // BenchmarkStart measures the latency of commands that need no cluster.
 func BenchmarkStart(b *testing.B) {
 	const runs = 20
-	var help, predict measure.Numbers
+	var help, predict measure.Samples
 	for b.Loop() {
 		for range runs {
 			help.Time(func() { reckon(b, "--help") })
@@ -47,8 +47,8 @@ func BenchmarkStart(b *testing.B) {
 		}
 	}
 	measure.HideTime(b)
-	help.Times(1000).Report(b, "help_ms")
-	predict.Times(1000).Report(b, "predict_ms")
+	help.Scaled(1000).Report(b, "help_ms")
+	predict.Scaled(1000).Report(b, "predict_ms")
 }
 
 // BenchmarkCell measures one cell from start to report. It reports the script's share separately,
@@ -62,7 +62,7 @@ func BenchmarkDrill(b *testing.B) { benchmarkRun(b, "default") }
 
 func benchmarkRun(b *testing.B, args ...string) {
 	results := b.TempDir()
-	var whole, script, rest measure.Numbers
+	var whole, script, rest measure.Samples
 	for b.Loop() {
 		whole.Time(func() { reckon(b, append([]string{"run", "--quiet", "--results", results}, args...)...) })
 		took := scriptTime(b, filepath.Join(results, "runs", "latest", "recording.jsonl.zst")).Seconds()
@@ -118,7 +118,7 @@ func BenchmarkCompare(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
-	var whole measure.Numbers
+	var whole measure.Samples
 	for b.Loop() {
 		whole.Time(func() { reckon(b, "compare", "--quiet", campaign, campaign) })
 	}

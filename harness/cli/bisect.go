@@ -28,22 +28,22 @@ Durations do not count. Where a difference comes and goes between the two, a
 release is found in which it begins, and not always the first. With --baselines
 every release is compared, from the good one on.
 
-` + exits(exit.Pass, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted, exit.Cleanup),
+` + exitCodesHelp(exit.Pass, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted, exit.Cleanup),
 		Example: examples("reckon bisect rollback-window --set routing=subsets --good v1.7.2 --bad v1.10.1",
 			"reckon bisect scenario:rollback-window --good v1.7.2 --bad v1.10.1 --baselines"),
 		Args:              baselinesArgs(1),
 		ValidArgsFunction: completeDrills,
 		RunE:              func(cmd *cobra.Command, args []string) error { return a.bisect(cmd.Context(), args[0], f) },
 	}
-	overrideFlags(cmd, &f.Overrides)
-	a.fromFlag(cmd)
+	addOverrideFlags(cmd, &f.Overrides)
+	a.addFromFlag(cmd)
 	cmd.Flags().StringVar(&f.Good, "good", "", "version to compare with")
 	cmd.Flags().StringVar(&f.Bad, "bad", "", "later version that differs from it")
 	cmd.Flags().StringVar(&f.Component, "component", "", "component whose versions these are (default: the one that the drill is about)")
-	baselinesFlag(cmd, &f.Baselines, "search the versions that this directory has recordings of, and run nothing")
-	resultsFlag(cmd, &f.results)
-	parallelFlag(cmd, &f.Parallel)
-	outputs(cmd, &f.output, "text", "json")
+	addBaselinesFlag(cmd, &f.Baselines, "search the versions that this directory has recordings of, and run nothing")
+	addResultsFlag(cmd, &f.results)
+	addParallelFlag(cmd, &f.Parallel)
+	addOutputFlag(cmd, &f.output, "text", "json")
 	return cmd
 }
 
@@ -55,7 +55,7 @@ func (a *app) bisect(ctx context.Context, drill string, f *bisectFlags) error {
 	}
 	result, err := upgrade.Bisect(ctx, drill, &f.BisectOptions)
 	if result != nil && f.output == "json" {
-		if err := encode(a.Out, result); err != nil {
+		if err := encodeJSON(a.Out, result); err != nil {
 			return err
 		}
 	}

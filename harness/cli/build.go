@@ -69,14 +69,14 @@ A bundle carries components to machines without a network, Go or any of these.`,
 	cmd.Flags().StringArrayVar(&f.drills, "for", nil, "get all that a drill needs")
 	completeBy(cmd, "for", completeDrills)
 	cmd.Flags().StringVar(&bundle, "import", "", "take components from a file that --export wrote")
-	outputs(cmd, &output, "text", "json")
-	before(cmd, func(cmd *cobra.Command) error {
+	addOutputFlag(cmd, &output, "text", "json")
+	addPreRunCheck(cmd, func(cmd *cobra.Command) error {
 		if cmd.Flags().Changed("output") && !list {
 			return errors.New("--output is for --list")
 		}
 		return nil
 	})
-	a.fromFlag(cmd)
+	a.addFromFlag(cmd)
 	for _, flag := range []string{"export", "into", "image", "for"} {
 		cmd.MarkFlagsMutuallyExclusive("list", "import", flag)
 	}
@@ -87,7 +87,7 @@ A bundle carries components to machines without a network, Go or any of these.`,
 var defaultComponents = []string{"etcd", "kwok", "kubernetes", "argo-rollouts"}
 
 // buildRequests returns a request for each component that args name or that the drills need.
-func requestsOf(ctx context.Context, args, drills []string) ([]toolchain.Request, error) {
+func buildRequests(ctx context.Context, args, drills []string) ([]toolchain.Request, error) {
 	if len(args)+len(drills) == 0 {
 		args = defaultComponents
 	}
@@ -105,17 +105,17 @@ func requestsOf(ctx context.Context, args, drills []string) ([]toolchain.Request
 			return nil, err
 		}
 		for _, c := range p.Cells {
-			out = append(out, slices.DeleteFunc(engine.Requests(c), func(r toolchain.Request) bool { return slices.Contains(out, r) })...)
+			out = append(out, slices.DeleteFunc(engine.BuildRequests(c), func(r toolchain.Request) bool { return slices.Contains(out, r) })...)
 		}
 	}
 	return out, nil
 }
 
 func (a *app) build(ctx context.Context, args []string, f buildFlags) error {
-	if err := cmp.Or(writable(f.export), writable(f.image)); err != nil {
+	if err := cmp.Or(checkWritable(f.export), checkWritable(f.image)); err != nil {
 		return exit.UsageError(err)
 	}
-	requests, err := requestsOf(ctx, args, f.drills)
+	requests, err := buildRequests(ctx, args, f.drills)
 	if err != nil {
 		return err
 	}
@@ -151,13 +151,13 @@ func (a *app) build(ctx context.Context, args []string, f buildFlags) error {
 			}
 		}
 	}
-	return a.handOn(built, f)
+	return a.exportArtifacts(built, f)
 }
 
 // exportArtifacts writes the bundle for --export and the image for --image.
-func (a *app) handOn(built []toolchain.Artifact, f buildFlags) error {
+func (a *app) exportArtifacts(built []toolchain.Artifact, f buildFlags) error {
 	if f.export != "" {
-		if err := writeWhole(f.export, func(w io.Writer) error { return toolchain.Export(w, built) }); err != nil {
+		if err := writeAtomically(f.export, func(w io.Writer) error { return toolchain.Export(w, built) }); err != nil {
 			return err
 		}
 	}
@@ -169,7 +169,7 @@ func (a *app) handOn(built []toolchain.Artifact, f buildFlags) error {
 		return exit.UsageError(err)
 	}
 	ref := toolchain.RunnerRef(ownVersion())
-	if err := writeWhole(f.image, func(w io.Writer) error { return toolchain.WriteRunner(w, ref, self, built) }); err != nil {
+	if err := writeAtomically(f.image, func(w io.Writer) error { return toolchain.WriteRunner(w, ref, self, built) }); err != nil {
 		return err
 	}
 	fmt.Fprintf(a.Out, "image  %s  %s\n", f.image, ref)
@@ -178,7 +178,7 @@ func (a *app) handOn(built []toolchain.Artifact, f buildFlags) error {
 
 // checkWritable returns an error if file is a directory or its parent directory does not exist.
 // Commands call it before they start any slow work.
-func writable(file string) error {
+func checkWritable(file string) error {
 	if info, err := os.Stat(file); err == nil && info.IsDir() {
 		return fmt.Errorf("%s is a directory, expected the name of a file", file)
 	}
@@ -189,7 +189,7 @@ func writable(file string) error {
 }
 
 // writeAtomically writes file completely or not at all.
-func writeWhole(file string, write func(io.Writer) error) error {
+func writeAtomically(file string, write func(io.Writer) error) error {
 	f, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+".*")
 	if err != nil {
 		return exit.UsageError(err)
@@ -219,7 +219,7 @@ func (a *app) importBundle(ctx context.Context, file string) error {
 		return exit.BuildError(ctx, fmt.Errorf("%s: %w", file, err))
 	}
 	for _, c := range got {
-		fmt.Fprintf(a.Out, "%s %s  from %s\n", c.Component, c.Version, report.Visible(c.Origin.Kind))
+		fmt.Fprintf(a.Out, "%s %s  from %s\n", c.Component, c.Version, report.Sanitize(c.Origin.Kind))
 		if here := runtime.GOOS + "/" + runtime.GOARCH; c.Platform != here {
 			progress.PrintError(a.Err, fmt.Sprintf("warning: %s %s is for %s and will not be used on %s", c.Component, c.Version, c.Platform, here))
 		}
@@ -247,7 +247,7 @@ func link(path, dir string) error {
 }
 
 // componentEntry is one component in the JSON output of `reckon build --list`.
-type obtainable struct {
+type componentEntry struct {
 	Component string               `json:"component"`
 	Default   string               `json:"default"`
 	Cached    []toolchain.Artifact `json:"cached"`
@@ -257,15 +257,15 @@ type obtainable struct {
 	Offline string `json:"offline,omitempty"`
 }
 
-func encodeEntries(w io.Writer, entries []toolchain.Entry) error {
-	out := make([]obtainable, len(entries))
+func encodeEntries(w io.Writer, entries []toolchain.ComponentVersions) error {
+	out := make([]componentEntry, len(entries))
 	for i, e := range entries {
-		out[i] = obtainable{Component: e.Component, Default: e.Default, Cached: append([]toolchain.Artifact{}, e.Cached...), Available: append([]string{}, e.Available...)}
-		if e.Offline != nil {
-			out[i].Offline = e.Offline.Error()
+		out[i] = componentEntry{Component: e.Component, Default: e.Default, Cached: append([]toolchain.Artifact{}, e.Cached...), Available: append([]string{}, e.Available...)}
+		if e.RegistryErr != nil {
+			out[i].Offline = e.RegistryErr.Error()
 		}
 	}
-	return encode(w, out)
+	return encodeJSON(w, out)
 }
 
 func (a *app) buildList(ctx context.Context, output string) error {
@@ -287,8 +287,8 @@ func (a *app) buildList(ctx context.Context, output string) error {
 			cached = []string{"-"}
 		}
 		available := strings.Join(e.Available, " ")
-		if e.Offline != nil {
-			available += " (versions known to build: " + registryProblem(e.Offline) + ")"
+		if e.RegistryErr != nil {
+			available += " (versions known to build: " + registryProblem(e.RegistryErr) + ")"
 		}
 		rows = append(rows, []string{e.Component, e.Default, strings.Join(cached, ", "), available})
 	}

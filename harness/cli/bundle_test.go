@@ -14,7 +14,7 @@ import (
 // Kubernetes versions, and the default gate.
 func TestDefaultBundleHasTheKubernetesOfShippedDrills(t *testing.T) {
 	t.Parallel()
-	bundle, err := requestsOf(t.Context(), nil, nil)
+	bundle, err := buildRequests(t.Context(), nil, nil)
 	if err != nil || !slices.Contains(bundle, toolchain.Request{Component: "kubernetes"}) {
 		t.Fatalf("the default bundle has %v, %v", bundle, err)
 	}
@@ -43,9 +43,9 @@ func TestDefaultBundleHasTheKubernetesOfShippedDrills(t *testing.T) {
 	}
 }
 
-func TestACarriedRunIsARunDirectory(t *testing.T) {
+func TestEmbeddedRunIsARunDirectory(t *testing.T) {
 	t.Parallel()
-	if err := checkRunDir("./" + results.Runs()[0] + "/"); err != nil {
+	if err := checkRunDir("./" + results.EmbeddedRuns()[0] + "/"); err != nil {
 		t.Error(err)
 	}
 }

@@ -18,20 +18,20 @@ import (
 // runPlanFlags and gatePlanFlags are the flags that cannot be combined with --resume, because the
 // saved campaign already determines them.
 var (
-	planned = []string{"set", "rollout", "deployment", "statefulset", "version", "kubernetes", "provider", "node-image", "repeat", "label-filter", "sem-ver-filter", "shard", "plan", "junit",
+	runPlanFlags = []string{"set", "rollout", "deployment", "statefulset", "version", "kubernetes", "provider", "node-image", "repeat", "label-filter", "sem-ver-filter", "shard", "plan", "junit",
 		"context", "on", "namespace", "image", "shards", "cpu", "arch"}
-	plannedGate = []string{"set", "rollout", "deployment", "statefulset", "version", "kubernetes", "provider", "node-image", "repeat", "drill", "fleet", "baselines", "recorded", "search"}
+	gatePlanFlags = []string{"set", "rollout", "deployment", "statefulset", "version", "kubernetes", "provider", "node-image", "repeat", "drill", "fleet", "baselines", "recorded", "search"}
 )
 
 // addResumeFlag registers --resume.
-func resumable(cmd *cobra.Command, campaignOf *string) {
+func addResumeFlag(cmd *cobra.Command, campaignOf *string) {
 	cmd.Flags().StringVar(campaignOf, resumeFlag, "", "run what is left of a campaign, by default the latest, and report all of it")
 	cmd.Flags().Lookup(resumeFlag).NoOptDefVal = campaign.Latest
 }
 
 // campaignToResume returns the campaign that --resume selects, either by its value or by the
 // command's argument. It returns an error if one of the planned flags is set.
-func resumed(cmd *cobra.Command, args []string, value string, planned []string) (string, error) {
+func campaignToResume(cmd *cobra.Command, args []string, value string, planned []string) (string, error) {
 	for _, name := range planned {
 		if cmd.Flags().Changed(name) {
 			return "", fmt.Errorf("--%s and --%s: what is run stands in the campaign", resumeFlag, name)
@@ -49,7 +49,7 @@ func resumed(cmd *cobra.Command, args []string, value string, planned []string) 
 }
 
 // newExecutor returns an executor that prints to this command's streams.
-func (a *app) newWork(f *runFlags) (*executor.Executor, error) {
+func (a *app) newExecutor(f *runFlags) (*executor.Executor, error) {
 	st := a.newStatus()
 	e, err := a.engine(f.results, f.keep, st)
 	if err != nil {
@@ -58,15 +58,15 @@ func (a *app) newWork(f *runFlags) (*executor.Executor, error) {
 	o := executor.Options{
 		Results: f.results, Keep: f.keep, Parallel: f.Parallel, JUnit: f.junit, Ginkgo: f.ginkgo,
 		LabelFilter: f.label, SemVerFilter: f.versions, Shard: f.shard,
-		Pods: f.pods.Pods, Kubeconfig: f.yours.kubeconfig, TrustFile: f.yours.trust,
+		Pods: f.pods.JobSpec, Kubeconfig: f.cluster.kubeconfig, TrustFile: f.cluster.trust,
 	}
 	return executor.New(e, progress.NewTracker(st, a.verbose), a.Err, o, executor.Hooks{
-		BeforeBuild: func(cells []plan.Cell) { a.meanwhile(e.Builder, st, cells) },
+		BeforeBuild: func(cells []plan.Cell) { a.previewPredictions(e.Builder, st, cells) },
 		PrintResults: func(results []suite.Result, page string, codes ...int) error {
-			return a.finish(results, f.output, page, codes...)
+			return a.printResults(results, f.output, page, codes...)
 		},
-		OpenCluster: func(ctx context.Context, w trust.Wish) (*trust.Access, error) {
-			return a.openTrusted(ctx, f.yours, w)
+		OpenCluster: func(ctx context.Context, w trust.Request) (*trust.Access, error) {
+			return a.openTrusted(ctx, f.cluster, w)
 		},
 		RequireLinux: a.requireLinux,
 	}), nil
@@ -75,7 +75,7 @@ func (a *app) newWork(f *runFlags) (*executor.Executor, error) {
 // planRunner returns a function that runs a plan and writes the runs below results.
 func (a *app) planRunner(results string) executor.RunPlanFunc {
 	return func(ctx context.Context, p *plan.Plan) ([]suite.Result, []int, error) {
-		w, err := a.newWork(&runFlags{results: results})
+		w, err := a.newExecutor(&runFlags{results: results})
 		if err != nil {
 			return nil, nil, err
 		}
@@ -87,7 +87,7 @@ func (a *app) resume(ctx context.Context, name string, f *runFlags) error {
 	if err := f.check(); err != nil {
 		return exit.UsageError(err)
 	}
-	w, err := a.newWork(f)
+	w, err := a.newExecutor(f)
 	if err != nil {
 		return exit.UsageError(err)
 	}

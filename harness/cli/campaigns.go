@@ -23,42 +23,42 @@ func newCampaigns(a *app) *cobra.Command {
 				return exit.UsageError(err)
 			}
 			if output == "json" {
-				return encode(a.Out, all)
+				return encodeJSON(a.Out, all)
 			}
 			return a.printCampaigns(results, all)
 		},
 	}
-	resultsFlag(cmd, &results)
-	outputs(cmd, &output, "text", "json")
+	addResultsFlag(cmd, &results)
+	addOutputFlag(cmd, &output, "text", "json")
 	return cmd
 }
 
 // campaignLine is one row in the output of `reckon campaigns`.
 type campaignLine struct {
-	ID       string            `json:"id"`
-	Drill    string            `json:"drill"`
-	Began    time.Time         `json:"began"`
-	Runs     int               `json:"runs"`
-	Done     int               `json:"done"`
-	Outcomes campaign.Outcomes `json:"outcomes"`
-	State    string            `json:"state"`
+	ID       string                 `json:"id"`
+	Drill    string                 `json:"drill"`
+	Began    time.Time              `json:"began"`
+	Runs     int                    `json:"runs"`
+	Done     int                    `json:"done"`
+	Outcomes campaign.OutcomeCounts `json:"outcomes"`
+	State    string                 `json:"state"`
 
-	answers string
+	totals string
 }
 
 func listCampaigns(results string) ([]campaignLine, error) {
 	all, err := campaign.List(results)
 	out := []campaignLine{}
 	for _, m := range all {
-		verdicts, err := m.Peek(results)
+		verdicts, err := m.StoredVerdicts(results)
 		if err != nil {
 			return nil, err
 		}
-		outcomes, answers := campaign.OutcomesOf(verdicts), "-"
+		outcomes, answers := campaign.CountOutcomes(verdicts), "-"
 		if len(verdicts) > 0 {
 			answers = report.Totals(verdicts)
 		}
-		out = append(out, campaignLine{m.ID, m.Plan.Drill, m.Began, m.Runs(), outcomes.Done(), outcomes, stateOf(results, m, outcomes), answers})
+		out = append(out, campaignLine{m.ID, m.Plan.Drill, m.StartTime, m.RunCount(), outcomes.Done(), outcomes, campaignState(results, m, outcomes), answers})
 	}
 	return out, err
 }
@@ -71,15 +71,15 @@ func (a *app) printCampaigns(results string, all []campaignLine) error {
 	}
 	var rows [][]string
 	for _, c := range all {
-		rows = append(rows, []string{c.ID, fmt.Sprintf("%d of %d", c.Done, c.Runs), c.answers, c.State})
+		rows = append(rows, []string{c.ID, fmt.Sprintf("%d of %d", c.Done, c.Runs), c.totals, c.State})
 	}
 	page.Table([]string{"CAMPAIGN", "DONE", "OUTCOMES", "STATE"}, rows...)
 	return page.Err()
 }
 
-func stateOf(results string, m *campaign.Manifest, outcomes campaign.Outcomes) string {
-	by, running := campaign.RunBy(results, m.ID)
-	switch left := m.Runs() - outcomes.Done(); {
+func campaignState(results string, m *campaign.Manifest, outcomes campaign.OutcomeCounts) string {
+	by, running := campaign.RunningProcess(results, m.ID)
+	switch left := m.RunCount() - outcomes.Done(); {
 	case running:
 		return fmt.Sprintf("being run by process %d", by.PID)
 	case left == 0:

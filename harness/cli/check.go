@@ -46,7 +46,7 @@ autoscaler allows; and to Deployments and StatefulSets when they are restarted, 
 or drained. Paths are manifests, Helm charts, and directories with both and with
 Applications of Argo CD.
 
-` + exits(exit.Pass, exit.Fail, exit.Usage, exit.Aborted),
+` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Aborted),
 		Example: examples("reckon check ./manifests", "reckon check charts/base --values 'services/*/values.yaml'",
 			"kustomize build overlays/prod | reckon check -", "reckon check . --against origin/main -o github", "reckon check . --from v1.8.3 --to v1.9.2"),
 		Args: cobra.MinimumNArgs(1),
@@ -78,9 +78,9 @@ const gcPercent = 200
 
 func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
-	outputs, err := a.checkOutputs(f.outputs, slices.Concat(paths, f.Values))
+	outputs, err := a.parseCheckOutputs(f.outputs, slices.Concat(paths, f.Values))
 	if err == nil {
-		err = cmp.Or(f.versions(), f.places(paths))
+		err = cmp.Or(f.validateVersions(), f.validatePaths(paths))
 	}
 	if f.deep < 0 {
 		err = fmt.Errorf("--deep: %s is no time to search for, expected one such as --deep=5m", f.deep)
@@ -96,7 +96,7 @@ func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 		return err
 	}
 	code := exit.Pass
-	if failing(r) {
+	if shouldFail(r) {
 		code = exit.Fail
 	}
 	for _, o := range outputs {
@@ -112,13 +112,13 @@ func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 
 // shouldFail reports whether r has an unsafe finding that is not accepted, or a workload that the
 // controller upgrade alone would disturb.
-func failing(r *findings.Report) bool {
-	return len(r.Failing()) > 0 || r.Change != nil && r.Change.Disturbed() > 0
+func shouldFail(r *findings.Report) bool {
+	return len(r.Failing()) > 0 || r.Change != nil && r.Change.NumDisrupted() > 0
 }
 
 // validateVersions validates --version, --from and --to, and sets f.version to the version to
 // check.
-func (f *checkFlags) versions() error {
+func (f *checkFlags) validateVersions() error {
 	if (f.from == "") != (f.to == "") { // an unset shell variable
 		return errors.New("--from and --to: one of the two versions is missing")
 	}
@@ -138,7 +138,7 @@ func (f *checkFlags) versions() error {
 
 // validatePaths rejects a duration that was meant for --deep and, with --against, a path that would
 // refer to the same files in both states.
-func (f *checkFlags) places(paths []string) error {
+func (f *checkFlags) validatePaths(paths []string) error {
 	for _, path := range slices.Concat(paths, f.Values) {
 		_, missing := os.Stat(path)
 		if _, err := time.ParseDuration(path); err == nil && missing != nil && f.deep > 0 {
@@ -173,17 +173,17 @@ func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Repo
 			return nil, exit.UsageError(err)
 		}
 		defer source.Close()
-		r := check.Run(source.Fleet, check.Options{Version: f.version, Deep: f.deep, Origin: source.Origin})
-		r.AcceptStated(check.Names(), source.Text)
+		r := check.Run(source.Objects, check.Options{Version: f.version, SearchTime: f.deep, Origin: source.Origin})
+		r.AcceptAnnotated(check.RuleIDs(), source.Text)
 		r.AcceptKnown(known, "it is in "+f.baseline)
 		switch {
 		case f.from != "":
-			was := check.Run(source.Fleet, check.Options{Version: f.from, Origin: source.Origin})
+			was := check.Run(source.Objects, check.Options{Version: f.from, Origin: source.Origin})
 			r.Compare(was, f.from, f.to)
 			for _, c := range was.Caveats { // the comparison is only as reliable as both versions' models
-				r.AddCaveats(c.Place, c.Text)
+				r.AddCaveats(c.Location, c.Text)
 			}
-			r.Change.Touched = check.Touched(source.Fleet, f.from, f.to)
+			r.Change.UpgradeEffects = check.UpgradeEffects(source.Objects, f.from, f.to)
 		case dir != "":
 			o := f.Options
 			o.Dir = dir
@@ -192,9 +192,9 @@ func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Repo
 				return nil, exit.UsageError(fmt.Errorf("--against %s, which stands for the working directory: %w", f.against, err))
 			}
 			defer old.Close()
-			was := check.Run(old.Fleet, check.Options{Version: f.version, Origin: old.Origin})
+			was := check.Run(old.Objects, check.Options{Version: f.version, Origin: old.Origin})
 			r.Compare(was, f.against, "here")
-			r.Change.Edited = check.Edited(old.Fleet, source.Fleet, was, r)
+			r.Change.Edited = check.EditedRollouts(old.Objects, source.Objects, was, r)
 		}
 		return r, nil
 	})
@@ -210,7 +210,7 @@ func readBaseline(file string) ([]findings.Finding, error) {
 	}
 	text, err := bounded.ReadPath(file, maxBaselineSize)
 	if err == nil {
-		text, err = strictyaml.UTF8(text) // PowerShell's > writes UTF-16
+		text, err = strictyaml.ToUTF8(text) // PowerShell's > writes UTF-16
 	}
 	if err != nil {
 		return nil, fmt.Errorf("--baseline: %w", err)

@@ -158,9 +158,9 @@ func TestCheckNeverPrintsContentFromOutside(t *testing.T) {
 			args = append(args, addEscape(files, top, i, secrets, route)...)
 		}
 		// Links between arbitrary directories add cycles and further routes.
-		places := rapid.SampledFrom([]string{"repo", "repo/c", "repo/c/templates", "repo/more", "repo/.git", "outside", "."})
+		dirs := rapid.SampledFrom([]string{"repo", "repo/c", "repo/c/templates", "repo/more", "repo/.git", "outside", "."})
 		for n := range rapid.IntRange(0, 2).Draw(rt, "links") {
-			files[fmt.Sprintf("%s/link%d", places.Draw(rt, "from"), n)] = "-> " + filepath.Join(top, places.Draw(rt, "to"))
+			files[fmt.Sprintf("%s/link%d", dirs.Draw(rt, "from"), n)] = "-> " + filepath.Join(top, dirs.Draw(rt, "to"))
 		}
 		if err := writeTree(top, files); err != nil {
 			rt.Fatal(err)
@@ -240,14 +240,14 @@ func TestManifestInput(t *testing.T) {
 func TestCheckOutputKeepsFileNames(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"it's a file.yaml", "a\x1b[31m\a.yaml", "two\nlines\t'.yaml", "::error::x.yaml", "##[error]\\ü\xff.yaml"} {
-		at := findings.Place{File: name, Line: 1}
-		f := findings.Finding{Situation: "rollback", Manifest: at, Decided: at, Run: []string{name}}
-		out, err := exec.CommandContext(t.Context(), "bash", "-c", `reckon() { printf %s "$1"; }; `+report.Visible(f.Command())).Output()
+		at := findings.Location{File: name, Line: 1}
+		f := findings.Finding{Rule: "rollback", Manifest: at, FixLocation: at, Run: []string{name}}
+		out, err := exec.CommandContext(t.Context(), "bash", "-c", `reckon() { printf %s "$1"; }; `+report.Sanitize(f.Command())).Output()
 		if err != nil || string(out) != name {
 			t.Errorf("%s names %q, want %q (%v)", f.Command(), out, name, err)
 		}
 		var annotations strings.Builder
-		if err := report.Annotations(&annotations, &findings.Report{Findings: []findings.Finding{f}}); err != nil || strings.ContainsAny(strings.TrimSpace(annotations.String()), "\x1b\a\n") {
+		if err := report.GitHubAnnotations(&annotations, &findings.Report{Findings: []findings.Finding{f}}); err != nil || strings.ContainsAny(strings.TrimSpace(annotations.String()), "\x1b\a\n") {
 			t.Errorf("annotation %q (%v)", &annotations, err)
 		}
 	}

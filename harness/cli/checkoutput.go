@@ -26,20 +26,20 @@ func checkFormats() []string {
 
 // parseCheckOutputs parses -o values of the form FORMAT or FORMAT=FILE. Text goes to standard
 // output unless another format does. taken lists the input files, which must not be overwritten.
-func (a *app) checkOutputs(given, taken []string) ([]checkOutput, error) {
+func (a *app) parseCheckOutputs(given, taken []string) ([]checkOutput, error) {
 	var out []checkOutput
-	said := ""
+	printed := ""
 	for _, one := range given {
 		format, file, _ := strings.Cut(one, "=")
-		if err := oneOf("output", format, checkFormats()); err != nil {
+		if err := checkOneOf("output", format, checkFormats()); err != nil {
 			return nil, err
 		}
-		if file == "" && said != "" {
-			return nil, fmt.Errorf("--output %s: %s goes to standard output already, expected %s=FILE", one, said, format)
+		if file == "" && printed != "" {
+			return nil, fmt.Errorf("--output %s: %s goes to standard output already, expected %s=FILE", one, printed, format)
 		}
 		if file == "" {
-			said = format
-		} else if err := writable(file); err != nil {
+			printed = format
+		} else if err := checkWritable(file); err != nil {
 			return nil, fmt.Errorf("--output %s: %w", one, err)
 		} else if slices.ContainsFunc(taken, func(other string) bool { return filepath.Clean(other) == filepath.Clean(file) }) {
 			return nil, fmt.Errorf("--output %s: %s is read or written already, expected another file", one, file)
@@ -47,7 +47,7 @@ func (a *app) checkOutputs(given, taken []string) ([]checkOutput, error) {
 		taken = append(taken, file)
 		out = append(out, checkOutput{format, file, a})
 	}
-	if said == "" {
+	if printed == "" {
 		out = append(out, checkOutput{"text", "", a})
 	}
 	return out, nil
@@ -75,7 +75,7 @@ func (o checkOutput) render(w io.Writer, r *findings.Report, code int, options r
 	case "sarif":
 		return report.SARIF(w, r)
 	case "github":
-		return report.Annotations(w, r)
+		return report.GitHubAnnotations(w, r)
 	}
-	return report.Check(w, r, options)
+	return report.CheckText(w, r, options)
 }

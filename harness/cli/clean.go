@@ -14,7 +14,7 @@ import (
 
 func newClean(a *app) *cobra.Command {
 	var all bool
-	var yours yoursFlags
+	var live contextFlags
 	cmd := &cobra.Command{
 		Use:   "clean",
 		Short: "Remove everything of ours that a crash left",
@@ -27,26 +27,26 @@ With --context it is about a cluster of yours: what a drill changed there, and d
 put back, is put back. Values that somebody has changed since stay, and are named.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if yours.context != "" {
-				return a.cleanYours(cmd.Context(), yours)
+			if live.context != "" {
+				return a.cleanLiveCluster(cmd.Context(), live)
 			}
 			return a.clean(cmd.Context(), all)
 		},
 	}
-	yours.add(cmd)
+	live.add(cmd)
 	cmd.Flags().BoolVar(&all, "all", false, "running clusters too")
 	return cmd
 }
 
 // abandonedAge is the age after which a temporary build directory cannot belong to a running build.
-const abandoned = 6 * time.Hour
+const abandonedAge = 6 * time.Hour
 
 func (a *app) clean(ctx context.Context, all bool) error {
 	providers, err := a.providers()
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	var removed []cluster.Removed
+	var removed []cluster.RemovedResource
 	var clusterErr error
 	for _, p := range providers {
 		some, err := p.Clean(ctx, all)
@@ -63,7 +63,7 @@ func (a *app) clean(ctx context.Context, all bool) error {
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	paths, buildErr := b.Clean(ctx, abandoned)
+	paths, buildErr := b.Clean(ctx, abandonedAge)
 	for _, p := range paths {
 		fmt.Fprintf(a.Out, "removed %s\n", p)
 	}

@@ -34,7 +34,7 @@ type IO struct {
 
 // Main runs one command and returns its exit code.
 func Main(ctx context.Context, args []string, streams IO) int {
-	ctx, stop := signal.NotifyContext(ctx, endings()...)
+	ctx, stop := signal.NotifyContext(ctx, shutdownSignals()...)
 	defer stop()
 	a := &app{IO: streams, args: args}
 	root := newRoot(a)
@@ -50,14 +50,14 @@ func Main(ctx context.Context, args []string, streams IO) int {
 		code = &exit.Error{Code: exit.Usage, Err: fmt.Errorf("%w (usage: %s)", err, cmd.UseLine())}
 	}
 	if code = code.OrInterrupted(ctx); code.Err != nil {
-		progress.PrintError(streams.Err, a.advised(code.Err).Error())
+		progress.PrintError(streams.Err, a.withCacheHint(code.Err).Error())
 	}
 	return code.Code
 }
 
 // shutdownSignals returns the signals that make a command clean up and exit. SIGHUP is left out if
 // the process was started with it ignored, as by nohup.
-func endings() []os.Signal {
+func shutdownSignals() []os.Signal {
 	out := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) {
 		out = append(out, syscall.SIGHUP)
@@ -80,32 +80,32 @@ type app struct {
 const helpWidth = 80
 
 func newRoot(a *app) *cobra.Command {
-	root := group(&cobra.Command{
+	root := asGroup(&cobra.Command{
 		Use:   "reckon",
 		Short: "Chaos and drill runner for Kubernetes controllers, with an answer key",
 		Long: `Reckon brings up a real cluster with real controllers, plays a scenario, records
 what really happened, and holds the recording against what a model of that
 controller version predicts.
 
-` + exits(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted, exit.Refused, exit.Cleanup),
+` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted, exit.Refused, exit.Cleanup),
 		Example:       examples("reckon predict rollback-window --version argo-rollouts=v1.9.2", "reckon run default", "reckon gate argo-rollouts v1.8.3 v1.9.2"),
 		SilenceErrors: true, SilenceUsage: true,
 		Version: ownVersion(),
 		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
-			return cmp.Or(a.checkSubjects(cmd, args), a.checkPlatform(cmd))
+			return cmp.Or(a.checkTargetFlags(cmd, args), a.checkPlatform(cmd))
 		},
 	})
-	root.SetFlagErrorFunc(unknownFlag)
+	root.SetFlagErrorFunc(explainUnknownFlag)
 	root.PersistentFlags().BoolVarP(&a.quiet, "quiet", "q", false, "no progress on standard error")
 	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "tell every run in full, however many there are")
 	root.PersistentFlags().StringVar(&a.cache, "cache", "", "directory of built components and clusters (default: reckon in the user's cache directory)")
 	root.PersistentFlags().StringVar(&a.clusters, "clusters", "", "directory of clusters (default: clusters in the cache directory)")
 	root.AddCommand(
-		newRun(a), newWorker(a), endsAtOnce(newCampaigns(a)), newMerge(a), endsAtOnce(newPlan(a)), endsAtOnce(newPredict(a)), newCheck(a), endsAtOnce(newJudge(a)), endsAtOnce(newReport(a)),
-		endsAtOnce(newCompare(a)), newGate(a), newBisect(a), newSearch(a), endsAtOnce(newScenarios(a)), endsAtOnce(newDrills(a)),
-		newBuild(a), newCluster(a), endsAtOnce(newTrust(a)), newWatch(a), endsAtOnce(newImport(a)), newDoctor(a), newClean(a), endsAtOnce(newSchema(a)), newVersion(a),
+		newRun(a), newWorker(a), interruptible(newCampaigns(a)), newMerge(a), interruptible(newPlan(a)), interruptible(newPredict(a)), newCheck(a), interruptible(newJudge(a)), interruptible(newReport(a)),
+		interruptible(newCompare(a)), newGate(a), newBisect(a), newSearch(a), interruptible(newScenarios(a)), interruptible(newDrills(a)),
+		newBuild(a), newCluster(a), interruptible(newTrust(a)), newWatch(a), interruptible(newImport(a)), newDoctor(a), newClean(a), interruptible(newSchema(a)), newVersion(a),
 	)
-	root.SetGlobalNormalizationFunc(oneName)
+	root.SetGlobalNormalizationFunc(normalizeFlagName)
 	width := cmp.Or(a.textOptions().Width, helpWidth)
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", fmt.Sprintf(".FlagUsagesWrapped %d", width)))
 	return root
@@ -113,7 +113,7 @@ controller version predicts.
 
 // interruptible makes cmd return immediately on a signal. Use it only for commands that have
 // nothing to clean up.
-func endsAtOnce(cmd *cobra.Command) *cobra.Command {
+func interruptible(cmd *cobra.Command) *cobra.Command {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		_, err := exit.Interruptible(cmd.Context(), func() (struct{}, error) { return struct{}{}, run(cmd, args) })
@@ -124,7 +124,7 @@ func endsAtOnce(cmd *cobra.Command) *cobra.Command {
 
 // asGroup configures a command that only has subcommands. It prints its help when called alone, and
 // rejects an unknown subcommand.
-func group(cmd *cobra.Command) *cobra.Command {
+func asGroup(cmd *cobra.Command) *cobra.Command {
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			return nil
@@ -152,7 +152,7 @@ func (a *app) cacheDir() (string, error) {
 }
 
 // withCacheHint suggests --cache if err is a failure to create the default cache directory.
-func (a *app) advised(err error) error {
+func (a *app) withCacheHint(err error) error {
 	path, ok := errors.AsType[*fs.PathError](err)
 	cache, cacheErr := a.cacheDir()
 	if !ok || cacheErr != nil || a.cache != "" || path.Op != "mkdir" || !strings.HasPrefix(cache+"/", path.Path+"/") {

@@ -25,7 +25,7 @@ import (
 )
 
 func newCluster(a *app) *cobra.Command {
-	cmd := group(&cobra.Command{Use: "cluster", Short: "A cluster to play with"})
+	cmd := asGroup(&cobra.Command{Use: "cluster", Short: "A cluster to play with"})
 	cmd.AddCommand(newClusterUp(a), newClusterDown(a), newClusterList(a))
 	return cmd
 }
@@ -61,7 +61,7 @@ embedded cluster, for default in one of kind. reckon cluster down removes it.`,
 			return a.clusterUp(cmd.Context(), f)
 		},
 	}
-	a.fromFlag(cmd)
+	a.addFromFlag(cmd)
 	cmd.Flags().StringVar(&f.name, "name", "", "name (default: a random one)")
 	cmd.Flags().StringVar(&f.provider, "provider", cluster.Default, "embedded (processes, simulated nodes) or kind (containers, nothing simulated)")
 	cmd.Flags().StringVar(&f.version, "kubernetes", "", "Kubernetes version")
@@ -70,11 +70,11 @@ embedded cluster, for default in one of kind. reckon cluster down removes it.`,
 	cmd.Flags().IntVar(&f.workers, "workers", 0, "kind: nodes beside the control plane's")
 	cmd.Flags().StringVar(&f.nodeImage, "node-image", "auto", "kind: auto (kind's own if the engine has or can pull it, else build), build, or a reference")
 	cmd.Flags().BoolVar(&f.audit, "audit", false, "embedded: write down each request that changes something, in logs/audit.log beside the kubeconfig")
-	outputs(cmd, &f.output, "text", "json")
+	addOutputFlag(cmd, &f.output, "text", "json")
 	complete(cmd, "provider", cluster.Providers())
 	complete(cmd, "kubernetes", toolchain.ByName(scenario.Kubernetes).Known)
 	completeBy(cmd, "version", func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-		return versionsOfComponents(inPlay), cobra.ShellCompDirectiveNoFileComp
+		return versionsOfComponents(upComponents), cobra.ShellCompDirectiveNoFileComp
 	})
 	return cmd
 }
@@ -85,12 +85,12 @@ func (f *upFlags) check(changed func(string) bool) error {
 	if err != nil {
 		return err
 	}
-	for _, field := range provider.Foreign() {
+	for _, field := range provider.UnsupportedFields() {
 		if name := fieldFlags[field]; changed(name) {
 			return fmt.Errorf("--%s means nothing to the provider %s", name, f.provider)
 		}
 	}
-	if f.audit && provider.Offers.Has(cluster.Kubelet) {
+	if f.audit && provider.Capabilities.Has(cluster.Kubelet) {
 		return fmt.Errorf("--audit means nothing to the provider %s", f.provider)
 	}
 	if f.name != "" {
@@ -111,14 +111,14 @@ func (f *upFlags) check(changed func(string) bool) error {
 	f.version = ""
 	for _, kv := range f.versions {
 		component, version, _ := strings.Cut(kv, "=")
-		if err := f.settleVersion(component, version); err != nil {
+		if err := f.setVersion(component, version); err != nil {
 			return fmt.Errorf("--version %s: %w", kv, err)
 		}
 	}
 	if given == "" {
 		return nil
 	}
-	if err := f.settleVersion(scenario.Kubernetes, given); err != nil {
+	if err := f.setVersion(scenario.Kubernetes, given); err != nil {
 		return fmt.Errorf("--kubernetes %s: %w", given, err)
 	}
 	return nil
@@ -128,11 +128,11 @@ func (f *upFlags) check(changed func(string) bool) error {
 var fieldFlags = map[string]string{cluster.FieldNodes: "nodes", cluster.FieldWorkers: "workers", cluster.FieldNodeImage: "node-image"}
 
 // upComponents are the components whose version `reckon cluster up` accepts.
-var inPlay = []string{scenario.ArgoRollouts, scenario.Kubernetes}
+var upComponents = []string{scenario.ArgoRollouts, scenario.Kubernetes}
 
-func (f *upFlags) settleVersion(component, version string) error {
-	if !slices.Contains(inPlay, component) {
-		return fmt.Errorf("no component %q%s; there are %s", component, suggest.Hint(component, inPlay), strings.Join(inPlay, ", "))
+func (f *upFlags) setVersion(component, version string) error {
+	if !slices.Contains(upComponents, component) {
+		return fmt.Errorf("no component %q%s; there are %s", component, suggest.Hint(component, upComponents), strings.Join(upComponents, ", "))
 	}
 	if err := drills.CheckVersion(version); err != nil {
 		return err
@@ -140,7 +140,7 @@ func (f *upFlags) settleVersion(component, version string) error {
 	of := &f.rollouts
 	if component == scenario.Kubernetes {
 		of = &f.version
-		if err := plan.CheckBuilt(f.provider, version); err != nil {
+		if err := plan.CheckSourceBuild(f.provider, version); err != nil {
 			return err
 		}
 	}
@@ -154,10 +154,10 @@ func (f *upFlags) settleVersion(component, version string) error {
 func (a *app) clusterUp(ctx context.Context, f upFlags) error {
 	st := a.newStatus()
 	opts := cluster.Options{Name: f.name, Nodes: f.nodes, Audit: f.audit, Detached: true}
-	if of, _ := cluster.Describe(f.provider); of.Uses(cluster.FieldWorkers) {
+	if of, _ := cluster.Describe(f.provider); of.UsesField(cluster.FieldWorkers) {
 		opts.Nodes = f.workers + 1
 	}
-	rollouts, err := a.rolloutsToPlay(ctx, f, st) // build before starting a cluster: it may take half an hour
+	rollouts, err := a.buildRollouts(ctx, f, st) // build before starting a cluster: it may take half an hour
 	if err != nil {
 		return err
 	}
@@ -175,15 +175,15 @@ func (a *app) clusterUp(ctx context.Context, f upFlags) error {
 	err = livewatch.AnnotateLocalCluster(ctx, c, scenario.ModelVersion(f.rollouts))
 	if err == nil && rollouts != nil {
 		st.Printf("starting Argo Rollouts %s", f.rollouts)
-		err = rollouts.Accompany(ctx, c)
+		err = rollouts.Install(ctx, c)
 	}
 	if err != nil {
-		err = errors.Join(err, cluster.Left("cluster "+c.Name(), provider.Down(context.WithoutCancel(ctx), c.Name())))
+		err = errors.Join(err, cluster.WrapCleanupError("cluster "+c.Name(), provider.Down(context.WithoutCancel(ctx), c.Name())))
 		return &exit.Error{Code: exit.Worst(exit.ForFailure(ctx, err)), Err: err}
 	}
 	st.Printf("cluster %s is up: %s", c.Name(), c.Fidelity())
 	if f.output == "json" {
-		return encode(a.Out, map[string]string{"name": c.Name(), "provider": c.Provider(), "kubeconfig": c.Kubeconfig()})
+		return encodeJSON(a.Out, map[string]string{"name": c.Name(), "provider": c.Provider(), "kubeconfig": c.Kubeconfig()})
 	}
 	fmt.Fprintf(a.Out, "export KUBECONFIG=%s\n", c.Kubeconfig())
 	return nil
@@ -191,7 +191,7 @@ func (a *app) clusterUp(ctx context.Context, f upFlags) error {
 
 // buildRollouts builds the requested Argo Rollouts controller. It returns nil if none was
 // requested.
-func (a *app) rolloutsToPlay(ctx context.Context, f upFlags, st *progress.Printer) (*engine.Rollouts, error) {
+func (a *app) buildRollouts(ctx context.Context, f upFlags, st *progress.Printer) (*engine.RolloutsAddon, error) {
 	if f.rollouts == "" {
 		return nil, nil
 	}
@@ -204,11 +204,11 @@ func (a *app) rolloutsToPlay(ctx context.Context, f upFlags, st *progress.Printe
 		return nil, exit.UsageError(err)
 	}
 	dir, version := plan.SplitVersion(f.rollouts)
-	artifact, err := b.Build(ctx, toolchain.Request{Component: scenario.ArgoRollouts, Version: version, Dir: dir, Unedited: cluster.Offered(f.provider).Has(cluster.Kubelet)})
+	artifact, err := b.Build(ctx, toolchain.Request{Component: scenario.ArgoRollouts, Version: version, Dir: dir, SkipEdits: cluster.CapabilitiesOf(f.provider).Has(cluster.Kubelet)})
 	if err != nil {
 		return nil, exit.BuildError(ctx, err)
 	}
-	return &engine.Rollouts{Builder: b, Clock: a.Clock, Root: root, Parts: engine.Parts{scenario.ArgoRollouts: artifact}}, nil
+	return &engine.RolloutsAddon{Builder: b, Clock: a.Clock, Root: root, Parts: engine.Artifacts{scenario.ArgoRollouts: artifact}}, nil
 }
 
 // provider returns the provider for `reckon cluster up` and builds the binaries that it needs.
@@ -221,9 +221,9 @@ func (a *app) provider(ctx context.Context, f upFlags, st *progress.Printer) (cl
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
-	m := providers.Means{Root: root, Builder: e.Builder, Kubernetes: f.version, NodeImage: f.nodeImage, Progress: func(step string) { st.Printf("%s", step) }}
-	if !cluster.Offered(f.provider).Has(cluster.Kubelet) { // a real node's image already contains the binaries
-		if m.Parts, err = e.Build(ctx, plan.Cell{Provider: f.provider, Versions: map[string]string{scenario.Kubernetes: f.version}}); err != nil {
+	m := providers.Config{Root: root, Builder: e.Builder, Kubernetes: f.version, NodeImage: f.nodeImage, Progress: func(step string) { st.Printf("%s", step) }}
+	if !cluster.CapabilitiesOf(f.provider).Has(cluster.Kubelet) { // a real node's image already contains the binaries
+		if m.Artifacts, err = e.Build(ctx, plan.Cell{Provider: f.provider, Versions: map[string]string{scenario.Kubernetes: f.version}}); err != nil {
 			return nil, exit.BuildError(ctx, err)
 		}
 	}
@@ -271,7 +271,7 @@ func (a *app) clusterDown(ctx context.Context, args []string) error {
 			continue
 		}
 		if err := p.Down(ctx, chosen.Name); err != nil {
-			return &exit.Error{Code: exit.Cleanup, Err: &cluster.LeftError{What: "cluster " + chosen.Name, Remedy: "reckon cluster down " + chosen.Name, Err: err}}
+			return &exit.Error{Code: exit.Cleanup, Err: &cluster.CleanupError{Resources: "cluster " + chosen.Name, Remedy: "reckon cluster down " + chosen.Name, Err: err}}
 		}
 	}
 	fmt.Fprintf(a.Out, "removed cluster %s (%s), with all that ran in it\n", chosen.Name, chosen.Provider)
@@ -333,7 +333,7 @@ func newClusterList(a *app) *cobra.Command {
 			return a.clusterList(cmd.Context(), output)
 		},
 	}
-	outputs(cmd, &output, "text", "json")
+	addOutputFlag(cmd, &output, "text", "json")
 	return cmd
 }
 
@@ -343,7 +343,7 @@ func (a *app) clusterList(ctx context.Context, output string) error {
 		return exit.UsageError(err)
 	}
 	if output == "json" {
-		return encode(a.Out, clusters)
+		return encodeJSON(a.Out, clusters)
 	}
 	var rows [][]string
 	for _, c := range clusters {

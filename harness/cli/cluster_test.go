@@ -8,7 +8,7 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 )
 
-func TestWhichClusterGoesDown(t *testing.T) {
+func TestChooseCluster(t *testing.T) {
 	t.Parallel()
 	up := func(name string) cluster.Summary { return cluster.Summary{Name: name, Detached: true} }
 	of := func(name string) cluster.Summary { return cluster.Summary{Name: name} } // belongs to a running drill

@@ -5,16 +5,16 @@ import (
 	"testing"
 )
 
-func TestClaimsThatSayTheSameAreOneLine(t *testing.T) {
+func TestCollapseClaims(t *testing.T) {
 	t.Parallel()
-	of := func(predicted string, ids ...string) (out []answer) {
+	of := func(predicted string, ids ...string) (out []claimPrediction) {
 		for _, id := range ids {
-			out = append(out, answer{ID: id, Predicted: predicted, Sentence: "what becomes of it"})
+			out = append(out, claimPrediction{ID: id, Predicted: predicted, Sentence: "what becomes of it"})
 		}
 		return out
 	}
 	for name, c := range map[string]struct {
-		claims []answer
+		claims []claimPrediction
 		want   []string
 	}{
 		"many":         {slices.Concat(of("redeployed", "a"), of("untouched", "b", "c", "d", "e"), of("", "f")), []string{"a", "b and 3 more", "f"}},
@@ -23,7 +23,7 @@ func TestClaimsThatSayTheSameAreOneLine(t *testing.T) {
 		"none":         {nil, nil},
 	} {
 		var got []string
-		for _, claim := range folded(c.claims) {
+		for _, claim := range collapseClaims(c.claims) {
 			got = append(got, claim.ID)
 		}
 		if !slices.Equal(got, c.want) {

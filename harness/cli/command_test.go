@@ -28,7 +28,7 @@ var slots = make(chan struct{}, 2)
 
 // A sandbox gives the commands of one test their own directories for clusters, results and
 // temporary files.
-type place struct {
+type sandbox struct {
 	t                        *testing.T
 	reckon                   string
 	clusters, results, temps string
@@ -37,12 +37,12 @@ type place struct {
 }
 
 // newSandbox returns a sandbox. It skips the test if the reckon binary is not available.
-func newPlace(t *testing.T) *place {
+func newSandbox(t *testing.T) *sandbox {
 	t.Helper()
-	reckon := tier.Reckon(t)
+	reckon := tier.ReckonPath(t)
 	slots <- struct{}{}
 	t.Cleanup(func() { <-slots })
-	p := &place{t: t, reckon: reckon, clusters: filepath.Join(t.TempDir(), "clusters"), results: t.TempDir(), temps: t.TempDir()}
+	p := &sandbox{t: t, reckon: reckon, clusters: filepath.Join(t.TempDir(), "clusters"), results: t.TempDir(), temps: t.TempDir()}
 	t.Cleanup(func() {
 		for _, stray := range p.processes() {
 			_ = stray.Identity.Kill(t.Context())
@@ -52,13 +52,13 @@ func newPlace(t *testing.T) *place {
 }
 
 // shortRunArgs returns the arguments of a run that finishes quickly.
-func small(more ...string) []string {
+func shortRunArgs(more ...string) []string {
 	return append([]string{"rollback-window", "--set", "replicas=2", "--set", "minPodsPerReplicaSet=1", "--set", "ramp=200ms", "--set", "quiet=1s"}, more...)
 }
 
 // A command is a running reckon process. It leads its own process group, as it would in a shell.
 type command struct {
-	*place
+	*sandbox
 	cmd    *exec.Cmd
 	stdout strings.Builder
 	pipe   io.Closer
@@ -68,14 +68,14 @@ type command struct {
 	stderr strings.Builder
 }
 
-func (p *place) start(args ...string) *command {
+func (p *sandbox) start(args ...string) *command {
 	p.t.Helper()
 	return p.startCommand(exec.Command(p.reckon, append(args, "--clusters", p.clusters)...))
 }
 
-func (p *place) startCommand(cmd *exec.Cmd) *command {
+func (p *sandbox) startCommand(cmd *exec.Cmd) *command {
 	p.t.Helper()
-	c := &command{place: p, cmd: cmd, lines: make(chan string, 10000)}
+	c := &command{sandbox: p, cmd: cmd, lines: make(chan string, 10000)}
 	c.cmd.Env = append(append(os.Environ(), "TMPDIR="+p.temps), p.env...)
 	c.cmd.Stdout = &c.stdout
 	c.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -92,7 +92,7 @@ func (p *place) startCommand(cmd *exec.Cmd) *command {
 	return c
 }
 
-func (p *place) run(args ...string) *command {
+func (p *sandbox) run(args ...string) *command {
 	p.t.Helper()
 	return p.start(append([]string{"run", "--results", p.results}, args...)...)
 }
@@ -107,7 +107,7 @@ func (c *command) read(pipe io.Reader) {
 	}
 }
 
-func (c *command) errors() string {
+func (c *command) stderrText() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.stderr.String()
@@ -121,13 +121,13 @@ func (c *command) await(text string) {
 		select {
 		case line, ok := <-c.lines:
 			if !ok {
-				c.t.Fatalf("ended without %q:\n%s", text, c.errors())
+				c.t.Fatalf("ended without %q:\n%s", text, c.stderrText())
 			}
 			if strings.Contains(line, text) {
 				return
 			}
 		case <-never:
-			c.t.Fatalf("nothing says %q\n%s", text, c.errors())
+			c.t.Fatalf("nothing says %q\n%s", text, c.stderrText())
 		}
 	}
 }
@@ -141,7 +141,7 @@ func (c *command) signal(s syscall.Signal) {
 }
 
 // wait waits for the command to exit and returns its exit code, or -1 if a signal killed it.
-func (c *command) ends() int {
+func (c *command) wait() int {
 	c.t.Helper()
 	never := await.Context(c.t).Done()
 	for {
@@ -159,20 +159,20 @@ func (c *command) ends() int {
 			return 0
 		case <-never:
 			c.signal(syscall.SIGQUIT)
-			c.t.Fatalf("does not end:\n%s", c.errors())
+			c.t.Fatalf("does not end:\n%s", c.stderrText())
 		}
 	}
 }
 
 // expectExit waits for the command and checks its exit code.
-func (c *command) exits(want int) {
+func (c *command) expectExit(want int) {
 	c.t.Helper()
-	if got := c.ends(); got != want {
-		c.t.Errorf("exit code %d, want %d\nstdout:\n%s\nstderr:\n%s", got, want, c.stdout.String(), c.errors())
+	if got := c.wait(); got != want {
+		c.t.Errorf("exit code %d, want %d\nstdout:\n%s\nstderr:\n%s", got, want, c.stdout.String(), c.stderrText())
 	}
 }
 
-func (p *place) processes() []process.Stray {
+func (p *sandbox) processes() []process.Stray {
 	strays, err := process.Marked(func(m process.Mark) bool { return m.Root == p.clusters })
 	if err != nil {
 		p.t.Error(err)
@@ -181,7 +181,7 @@ func (p *place) processes() []process.Stray {
 }
 
 // ports returns the ports of the sandbox's clusters by component name.
-func (p *place) ports() map[string]int {
+func (p *sandbox) ports() map[string]int {
 	out := map[string]int{}
 	files, _ := filepath.Glob(filepath.Join(p.clusters, "*", "cluster.json"))
 	for _, file := range files {
@@ -199,7 +199,7 @@ func (p *place) ports() map[string]int {
 
 // expectNoLeaks checks that no process, directory, temporary file or open port remains. The
 // cleanup's lock file may remain.
-func (p *place) nothingLeft(ports map[string]int) {
+func (p *sandbox) expectNoLeaks(ports map[string]int) {
 	p.t.Helper()
 	if strays := p.processes(); len(strays) > 0 {
 		p.t.Errorf("processes left: %v", strays)
@@ -221,7 +221,7 @@ func (p *place) nothingLeft(ports map[string]int) {
 }
 
 // runDirs returns the run directories in the results, without the link to the latest run.
-func (p *place) runDirs() []string {
+func (p *sandbox) runDirs() []string {
 	p.t.Helper()
 	entries, err := os.ReadDir(filepath.Join(p.results, "runs"))
 	if err != nil {

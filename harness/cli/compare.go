@@ -37,13 +37,13 @@ Exit codes: 0 nothing differs, 1 something does, 3 not all could be compared.`,
 			return a.compare(cmd.Context(), args, results, output)
 		},
 	}
-	outputs(cmd, &output, "text", "json", "markdown", "html")
-	resultsFlag(cmd, &results)
+	addOutputFlag(cmd, &output, "text", "json", "markdown", "html")
+	addResultsFlag(cmd, &results)
 	return cmd
 }
 
 func (a *app) compare(ctx context.Context, names []string, results, output string) error {
-	var sides [2][]report.Run
+	var sides [2][]report.RunData
 	for i, arg := range names {
 		var err error
 		if sides[i], err = lookup.Load(ctx, arg, results); err != nil {
@@ -54,12 +54,12 @@ func (a *app) compare(ctx context.Context, names []string, results, output strin
 	if err != nil {
 		return err
 	}
-	code := comparedCode(c)
+	code := comparisonExitCode(c)
 	if err := a.printComparison(c, sides[0], sides[1], output, code); err != nil {
 		return err
 	}
 	if !a.quiet {
-		fmt.Fprintln(a.Err, report.ComparisonStory(c))
+		fmt.Fprintln(a.Err, report.ComparisonSummary(c))
 	}
 	if code == exit.Pass {
 		return nil
@@ -69,7 +69,7 @@ func (a *app) compare(ctx context.Context, names []string, results, output strin
 
 // comparisonExitCode follows diff: 0 if nothing differs and 1 if something does. An incomplete
 // comparison without differences is inconclusive.
-func comparedCode(c compare.Comparison) int {
+func comparisonExitCode(c compare.Comparison) int {
 	switch {
 	case c.Differences() > 0:
 		return exit.Fail
@@ -79,7 +79,7 @@ func comparedCode(c compare.Comparison) int {
 	return exit.Pass
 }
 
-func (a *app) printComparison(c compare.Comparison, sideA, sideB []report.Run, output string, code int) error {
+func (a *app) printComparison(c compare.Comparison, sideA, sideB []report.RunData, output string, code int) error {
 	switch output {
 	case "json":
 		return report.ComparisonJSON(a.Out, c, code)
@@ -88,5 +88,5 @@ func (a *app) printComparison(c compare.Comparison, sideA, sideB []report.Run, o
 	case "html":
 		return report.ComparisonHTML(a.Out, c, sideA, sideB)
 	}
-	return report.Comparison(a.Out, c, a.textOptions())
+	return report.ComparisonText(a.Out, c, a.textOptions())
 }

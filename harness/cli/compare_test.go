@@ -8,11 +8,11 @@ import (
 	"reckon.dev/reckon/harness/workflow/exit"
 )
 
-const committed = "../../results/baselines"
+const defaultBaselines = "../../results/baselines"
 
 func TestCompare(t *testing.T) {
 	t.Parallel()
-	versions := func(v string) string { return committed + "@drill=rollback-versions,argo-rollouts=" + v }
+	versions := func(v string) string { return defaultBaselines + "@drill=rollback-versions,argo-rollouts=" + v }
 	for name, c := range map[string]struct {
 		args           []string
 		code           int
@@ -31,10 +31,10 @@ func TestCompare(t *testing.T) {
 			stderr: "2 cells compared: ",
 		},
 		"halves of one version": {
-			args: []string{committed + "@drill=istiod,repetition=odd", committed + "@drill=istiod,repetition=even"}, stderr: "3 cells compared: no difference",
+			args: []string{defaultBaselines + "@drill=istiod,repetition=odd", defaultBaselines + "@drill=istiod,repetition=even"}, stderr: "3 cells compared: no difference",
 		},
 		"cells without a partner": {
-			args: []string{committed + "@drill=rollback-versions,argo-rollouts=v1.8.2", committed + "/rollback-versions/rollback-window-argo-rollouts-v1.8.2-routing-services-1"},
+			args: []string{defaultBaselines + "@drill=rollback-versions,argo-rollouts=v1.8.2", defaultBaselines + "/rollback-versions/rollback-window-argo-rollouts-v1.8.2-routing-services-1"},
 			code: 3, golden: "compare-alone", stderr: "1 cell compared: no difference; 1 cell without a partner\n",
 		},
 	} {
@@ -58,11 +58,11 @@ func TestCompare(t *testing.T) {
 // The HTML page must be self-contained and show both timelines.
 func TestCompareAsPage(t *testing.T) {
 	t.Parallel()
-	code, stdout, _ := inProcess(t, "compare", "-o", "html", committed+"@drill=rollback-versions,argo-rollouts=v1.8.2", committed+"@drill=rollback-versions,argo-rollouts=v1.9.2")
+	code, stdout, _ := inProcess(t, "compare", "-o", "html", defaultBaselines+"@drill=rollback-versions,argo-rollouts=v1.8.2", defaultBaselines+"@drill=rollback-versions,argo-rollouts=v1.9.2")
 	if code != exit.Pass || strings.Contains(stdout, `class="chart"`) {
 		t.Errorf("code %d of what does not differ, or a timeline of it", code)
 	}
-	code, stdout, _ = inProcess(t, "compare", "-o", "html", committed+"@drill=rollback-versions,argo-rollouts=v1.8.2", committed+"@drill=rollback-versions,argo-rollouts=v1.8.3")
+	code, stdout, _ = inProcess(t, "compare", "-o", "html", defaultBaselines+"@drill=rollback-versions,argo-rollouts=v1.8.2", defaultBaselines+"@drill=rollback-versions,argo-rollouts=v1.8.3")
 	if n := strings.Count(stdout, `class="chart"`); code != exit.Fail || n != 2 || strings.Contains(stdout, "http") {
 		t.Errorf("code %d, %d timelines", code, n)
 	}
@@ -111,7 +111,7 @@ v1.9.2     the same: 1 cell compared: no difference; too few runs to tell 2 meas
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			code, stdout, stderr := inProcess(t, append([]string{"bisect", "scenario:rollback-window", "--baselines=" + committed}, c.args...)...)
+			code, stdout, stderr := inProcess(t, append([]string{"bisect", "scenario:rollback-window", "--baselines=" + defaultBaselines}, c.args...)...)
 			if code != c.code || stdout != c.stdout || stderr != c.stderr {
 				t.Errorf("code %d, want %d; stderr %s\n%s", code, c.code, stderr, stdout)
 			}

@@ -40,7 +40,7 @@ func completeDrills(_ *cobra.Command, args []string, _ string) ([]string, cobra.
 func completeSet(_ *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
 	var out []string
 	for _, s := range scenariosOf(args) {
-		for _, p := range scenario.Describe(s.Defaults()) {
+		for _, p := range scenario.DescribeParams(s.Defaults()) {
 			out = append(out, p.Name+"=")
 			if strings.HasPrefix(typed, p.Name+"=") && strings.Contains(p.Bounds, " | ") {
 				for value := range strings.SplitSeq(p.Bounds, " | ") {
@@ -74,7 +74,7 @@ func scenariosOf(args []string) []scenario.Scenario {
 func completeVersion(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 	var names []string
 	for _, s := range scenariosOf(args) {
-		names = append(names, scenario.Versioned(s, cluster.Everything())...)
+		names = append(names, scenario.VersionedComponents(s, cluster.AllCapabilities())...)
 	}
 	slices.Sort(names)
 	return versionsOfComponents(slices.Compact(names)), cobra.ShellCompDirectiveNoFileComp

@@ -14,14 +14,14 @@ func planVersionNotes(p *plan.Plan) []string {
 	for _, c := range p.Cells {
 		for component, version := range c.Versions {
 			used.Add(component, version)
-			used.Add(component, c.Later[component]...)
+			used.Add(component, c.UpgradeVersions[component]...)
 		}
 	}
 	return used.Notes()
 }
 
 // runVersionNotes returns the notes on the versions of runs that the models do not cover.
-func runVersionNotes(runs []report.Run) []string {
+func runVersionNotes(runs []report.RunData) []string {
 	used := scenario.VersionSet{}
 	for _, r := range runs {
 		for _, c := range r.Header.Components {

@@ -22,9 +22,9 @@ const (
 )
 
 // unmodeledVersionFlags returns, for each component of s, the flags that select v1.99.0 of it.
-func unreadVersionFlags(s scenario.Scenario) [][]string {
+func unmodeledVersionFlags(s scenario.Scenario) [][]string {
 	var out [][]string
-	for _, component := range scenario.Versioned(s, cluster.Offered(cluster.Embedded)) {
+	for _, component := range scenario.VersionedComponents(s, cluster.CapabilitiesOf(cluster.Embedded)) {
 		if component != scenario.ControllerManager { // it must stay within one minor version of Kubernetes
 			out = append(out, []string{"--version", component + "=v1.99.0"})
 		}
@@ -40,12 +40,12 @@ func unreadVersionFlags(s scenario.Scenario) [][]string {
 	return out
 }
 
-func TestEveryScenarioNotesUnreadVersions(t *testing.T) {
+func TestEveryScenarioNotesUnmodeledVersions(t *testing.T) {
 	t.Parallel()
 	for _, s := range scenarios.All() {
 		t.Run(s.Name(), func(t *testing.T) {
 			t.Parallel()
-			for _, flags := range append(unreadVersionFlags(s), nil) {
+			for _, flags := range append(unmodeledVersionFlags(s), nil) {
 				for _, command := range []string{"predict", "plan"} {
 					args := slices.Concat([]string{command, "scenario:" + s.Name(), "-o", "json"}, flags)
 					code, stdout, stderr := inProcess(t, args...)
@@ -65,13 +65,13 @@ func TestEveryScenarioNotesUnreadVersions(t *testing.T) {
 // recordedAs copies a recording of istiod into dir, labelled with another version.
 func recordedAs(t *testing.T, dir, version string) {
 	t.Helper()
-	tape := enginetest.Load(t, "../../results/baselines/istiod-throttle/large-pushes-cpu-2-1")
-	for i, c := range tape.Header.Components {
+	recorded := enginetest.Load(t, "../../results/baselines/istiod-throttle/large-pushes-cpu-2-1")
+	for i, c := range recorded.Header.Components {
 		if c.Name == scenario.Istiod {
-			tape.Header.Components[i].Version = version
+			recorded.Header.Components[i].Version = version
 		}
 	}
-	tape.Save(engine.RunDir(filepath.Join(dir, version)))
+	recorded.Save(engine.RunDir(filepath.Join(dir, version)))
 }
 
 func TestEveryCommandNotesWhatTheModelsDoNotCover(t *testing.T) {

@@ -27,12 +27,12 @@ func newDoctor(a *app) *cobra.Command {
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return a.doctor(cmd.Context(), output) },
 	}
-	outputs(cmd, &output, "text", "json")
+	addOutputFlag(cmd, &output, "text", "json")
 	return cmd
 }
 
 // diagnosis is the result of one check of `reckon doctor`.
-type finding struct {
+type diagnosis struct {
 	ok       bool
 	what     string
 	optional bool // drills on embedded clusters work even if this check fails
@@ -43,33 +43,33 @@ func (a *app) doctor(ctx context.Context, output string) error {
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	looks := []func(context.Context) []finding{
-		func(ctx context.Context) []finding {
-			return []finding{platform(), goCommand(ctx), compiler(), freeDisk(cache), freeMemory(), openFiles()}
+	checks := []func(context.Context) []diagnosis{
+		func(ctx context.Context) []diagnosis {
+			return []diagnosis{diagnosePlatform(), diagnoseGo(ctx), diagnoseGCC(), diagnoseDisk(cache), diagnoseMemory(), diagnoseOpenFiles()}
 		},
-		func(ctx context.Context) []finding { return []finding{a.registry(ctx)} },
-		a.kindFindings,
-		func(ctx context.Context) []finding { return []finding{nodeBuild(ctx)} },
+		func(ctx context.Context) []diagnosis { return []diagnosis{a.diagnoseRegistry(ctx)} },
+		a.diagnoseKind,
+		func(ctx context.Context) []diagnosis { return []diagnosis{diagnoseNodeBuild(ctx)} },
 	}
 	if a.system() != "linux" { // the other checks are about running clusters
-		looks = []func(context.Context) []finding{a.notLinux}
+		checks = []func(context.Context) []diagnosis{a.diagnoseNonLinux}
 	}
-	var all []finding
-	for _, look := range looks {
-		found := within(ctx, look)
+	var all []diagnosis
+	for _, diagnose := range checks {
+		found := withDiagnosisTimeout(ctx, diagnose)
 		if ctx.Err() != nil { // the results of an interrupted check are unreliable
 			return &exit.Error{Code: exit.Aborted, Err: errors.New("interrupted: not everything was looked at")}
 		}
 		if all = append(all, found...); output == "text" { // print each result as soon as it is known
-			a.tell(found)
+			a.printDiagnoses(found)
 		}
 	}
 	if output == "json" {
-		if err := a.tellJSON(all); err != nil {
+		if err := a.printDiagnosesJSON(all); err != nil {
 			return err
 		}
 	}
-	if bad := lacks(all); bad > 0 {
+	if bad := countFailures(all); bad > 0 {
 		return &exit.Error{Code: exit.Invalid, Err: fmt.Errorf("%d lacks: see above", bad)}
 	}
 	return nil
@@ -77,20 +77,20 @@ func (a *app) doctor(ctx context.Context, output string) error {
 
 // diagnosisTimeout limits each group of checks, so that a hanging container engine or registry is
 // reported and does not block the command. It is far longer than the checks normally take.
-const lookTimeout = 2 * time.Minute
+const diagnosisTimeout = 2 * time.Minute
 
-func within(ctx context.Context, look func(context.Context) []finding) []finding {
-	ctx, cancel := context.WithTimeoutCause(ctx, lookTimeout, fmt.Errorf("no answer within %s", lookTimeout))
+func withDiagnosisTimeout(ctx context.Context, diagnose func(context.Context) []diagnosis) []diagnosis {
+	ctx, cancel := context.WithTimeoutCause(ctx, diagnosisTimeout, fmt.Errorf("no answer within %s", diagnosisTimeout))
 	defer cancel()
-	return look(ctx)
+	return diagnose(ctx)
 }
 
 // countFailures counts the failed checks that are not optional.
-func lacks(all []finding) int {
-	return len(all) - len(slices.DeleteFunc(slices.Clone(all), func(f finding) bool { return !f.ok && !f.optional }))
+func countFailures(all []diagnosis) int {
+	return len(all) - len(slices.DeleteFunc(slices.Clone(all), func(f diagnosis) bool { return !f.ok && !f.optional }))
 }
 
-func (a *app) tell(findings []finding) {
+func (a *app) printDiagnoses(findings []diagnosis) {
 	for _, f := range findings {
 		mark := "ok  "
 		switch {
@@ -103,7 +103,7 @@ func (a *app) tell(findings []finding) {
 	}
 }
 
-func (a *app) tellJSON(findings []finding) error {
+func (a *app) printDiagnosesJSON(findings []diagnosis) error {
 	type line struct {
 		OK       bool   `json:"ok"`
 		Optional bool   `json:"optional"`
@@ -113,55 +113,55 @@ func (a *app) tellJSON(findings []finding) error {
 	for _, f := range findings {
 		out = append(out, line{f.ok, f.optional, f.what})
 	}
-	return encode(a.Out, out)
+	return encodeJSON(a.Out, out)
 }
 
-func platform() finding {
-	return finding{ok: true, what: fmt.Sprintf("%s/%s, %d CPUs", runtime.GOOS, runtime.GOARCH, runtime.NumCPU())}
+func diagnosePlatform() diagnosis {
+	return diagnosis{ok: true, what: fmt.Sprintf("%s/%s, %d CPUs", runtime.GOOS, runtime.GOARCH, runtime.NumCPU())}
 }
 
-func (a *app) notLinux(context.Context) []finding {
-	return []finding{{what: fmt.Sprintf("%s/%s: check, predict, search and the commands that read recordings work here. Drills need Linux: %s",
+func (a *app) diagnoseNonLinux(context.Context) []diagnosis {
+	return []diagnosis{{what: fmt.Sprintf("%s/%s: check, predict, search and the commands that read recordings work here. Drills need Linux: %s",
 		a.system(), runtime.GOARCH, dockerRun([]string{"run", "default"}))}}
 }
 
-func goCommand(ctx context.Context) finding {
+func diagnoseGo(ctx context.Context) diagnosis {
 	out, err := exec.CommandContext(ctx, "go", "env", "GOVERSION").Output()
 	if ctx.Err() != nil {
-		return finding{ok: false, what: fmt.Sprintf("the go command: %v", context.Cause(ctx))}
+		return diagnosis{ok: false, what: fmt.Sprintf("the go command: %v", context.Cause(ctx))}
 	}
 	if err != nil {
-		return finding{optional: true, what: "no go command in PATH: components can be downloaded or imported, and not compiled"}
+		return diagnosis{optional: true, what: "no go command in PATH: components can be downloaded or imported, and not compiled"}
 	}
-	return finding{ok: true, what: "Go " + strings.TrimSpace(strings.TrimPrefix(string(out), "go")) + ": compiles components; for one that needs a newer Go, it switches toolchains if GOTOOLCHAIN allows that"}
+	return diagnosis{ok: true, what: "Go " + strings.TrimSpace(strings.TrimPrefix(string(out), "go")) + ": compiles components; for one that needs a newer Go, it switches toolchains if GOTOOLCHAIN allows that"}
 }
 
-func compiler() finding {
+func diagnoseGCC() diagnosis {
 	if _, err := exec.LookPath("gcc"); err != nil {
-		return finding{ok: true, what: "no gcc: only `make test-race` needs it"}
+		return diagnosis{ok: true, what: "no gcc: only `make test-race` needs it"}
 	}
-	return finding{ok: true, what: "gcc: `make test-race` can use the race detector"}
+	return diagnosis{ok: true, what: "gcc: `make test-race` can use the race detector"}
 }
 
 // Building Kubernetes and one controller fills about 10 GB of the caches.
-const leastDisk, wantDisk, wantMemory, wantFiles = 2 << 30, 12 << 30, 2 << 30, 4096
+const minDisk, recommendedDisk, minMemory, minOpenFiles = 2 << 30, 12 << 30, 2 << 30, 4096
 
-func freeDisk(dir string) finding {
+func diagnoseDisk(dir string) diagnosis {
 	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		var s unix.Statfs_t
 		if unix.Statfs(dir, &s) == nil {
 			free := s.Bavail * uint64(s.Bsize)
-			return finding{ok: free >= wantDisk, optional: free >= leastDisk,
+			return diagnosis{ok: free >= recommendedDisk, optional: free >= minDisk,
 				what: fmt.Sprintf("%d GB free at %s: downloaded components take 1 GB, compiling them about 10", free>>30, dir)}
 		}
 	}
-	return finding{ok: false, what: "the free disk space cannot be read"}
+	return diagnosis{ok: false, what: "the free disk space cannot be read"}
 }
 
-func freeMemory() finding {
+func diagnoseMemory() diagnosis {
 	text, err := os.ReadFile("/proc/meminfo")
 	if err != nil {
-		return finding{ok: false, what: "the free memory cannot be read"}
+		return diagnosis{ok: false, what: "the free memory cannot be read"}
 	}
 	var kb uint64
 	for line := range strings.Lines(string(text)) {
@@ -169,26 +169,26 @@ func freeMemory() finding {
 			break
 		}
 	}
-	return finding{ok: kb<<10 >= wantMemory, what: fmt.Sprintf("%d MB of memory available: a cluster with its controller takes about 1 GB, linking the API server 1.5 GB", kb>>10)}
+	return diagnosis{ok: kb<<10 >= minMemory, what: fmt.Sprintf("%d MB of memory available: a cluster with its controller takes about 1 GB, linking the API server 1.5 GB", kb>>10)}
 }
 
-func openFiles() finding {
+func diagnoseOpenFiles() diagnosis {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
-		return finding{ok: false, what: "the limit of open files cannot be read"}
+		return diagnosis{ok: false, what: "the limit of open files cannot be read"}
 	}
-	return finding{ok: limit.Max >= wantFiles, what: fmt.Sprintf("%d open files allowed: four clusters at a time want %d (ulimit -n)", limit.Max, wantFiles)}
+	return diagnosis{ok: limit.Max >= minOpenFiles, what: fmt.Sprintf("%d open files allowed: four clusters at a time want %d (ulimit -n)", limit.Max, minOpenFiles)}
 }
 
-func (a *app) registry(ctx context.Context) finding {
+func (a *app) diagnoseRegistry(ctx context.Context) diagnosis {
 	b, err := a.builder(a.newStatus())
 	if err != nil {
-		return finding{ok: false, what: err.Error()}
+		return diagnosis{ok: false, what: err.Error()}
 	}
 	if _, err := b.Versions(ctx, toolchain.Catalogue()[0].Name); err != nil {
-		return finding{optional: true, what: registryProblem(err)}
+		return diagnosis{optional: true, what: registryProblem(err)}
 	}
-	return finding{ok: true, what: "the Go module registry answers"}
+	return diagnosis{ok: true, what: "the Go module registry answers"}
 }
 
 // registryProblem describes an error from listing the versions of a component.

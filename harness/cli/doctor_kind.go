@@ -12,20 +12,20 @@ import (
 )
 
 // diagnoseKind checks the additional prerequisites of kind clusters.
-func (a *app) kindFindings(ctx context.Context) []finding {
+func (a *app) diagnoseKind(ctx context.Context) []diagnosis {
 	root, err := a.clustersDir()
 	if err != nil {
-		return []finding{{what: err.Error()}}
+		return []diagnosis{{what: err.Error()}}
 	}
-	var out []finding
-	for _, f := range kind.Examine(ctx, providers.KindRoot(root), 1) {
-		out = append(out, finding{ok: f.OK, optional: true, what: fmt.Sprintf("kind: %s", f.What)})
+	var out []diagnosis
+	for _, f := range kind.CheckHost(ctx, providers.KindRoot(root), 1) {
+		out = append(out, diagnosis{ok: f.OK, optional: true, what: fmt.Sprintf("kind: %s", f.Message)})
 	}
 	return out
 }
 
 // diagnoseNodeBuild checks whether this machine can build a kind node image.
-func nodeBuild(ctx context.Context) finding {
+func diagnoseNodeBuild(ctx context.Context) diagnosis {
 	var missing []string
 	for _, tool := range []string{"debootstrap", "gcc", "pkg-config"} {
 		if _, err := exec.LookPath(tool); err != nil {
@@ -34,7 +34,7 @@ func nodeBuild(ctx context.Context) finding {
 	}
 	err := exec.CommandContext(ctx, "pkg-config", "--exists", "libseccomp").Run()
 	if ctx.Err() != nil {
-		return finding{optional: true, what: fmt.Sprintf("kind: whether a node image can be built is not known: pkg-config: %v", context.Cause(ctx))}
+		return diagnosis{optional: true, what: fmt.Sprintf("kind: whether a node image can be built is not known: pkg-config: %v", context.Cause(ctx))}
 	}
 	if err != nil {
 		missing = append(missing, "libseccomp-dev")
@@ -43,8 +43,8 @@ func nodeBuild(ctx context.Context) finding {
 		missing = append(missing, "the rights of root")
 	}
 	if len(missing) > 0 {
-		return finding{optional: true, what: "kind: a node image cannot be built, for want of " + strings.Join(missing, ", ") +
+		return diagnosis{optional: true, what: "kind: a node image cannot be built, for want of " + strings.Join(missing, ", ") +
 			" (Debian packages of these names): only images that the engine has or can pull"}
 	}
-	return finding{ok: true, optional: true, what: "kind: a node image can be built (reckon build kind-node)"}
+	return diagnosis{ok: true, optional: true, what: "kind: a node image can be built (reckon build kind-node)"}
 }

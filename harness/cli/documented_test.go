@@ -21,35 +21,35 @@ const root = "../.."
 
 // Every command in the CI workflows, their scripts, the docs and the track record must be a valid
 // reckon command line or an existing Makefile target.
-func TestCommandsThatAreWrittenDownExist(t *testing.T) {
+func TestDocumentedCommandsAreValid(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		lines []string
 		// least is the minimum number of commands, so that the test fails if the parser finds none.
 		least int
 	}{
-		"the nightly workflow": {workflow(t, ".github/workflows/nightly.yml"), 5},
-		"pull requests":        {workflow(t, ".github/workflows/pull-request.yml"), 2},
-		"the nightly script":   {strings.Split(text(t, ".ci/nightly"), "\n"), 3},
-		"the README and pages": {blocks(pages(t), "```(?:sh|console)\n"), 60},
-		"what was promised":    {blocks(text(t, "harness/cli/testdata/promised.md"), "```(?:sh|console)\n"), 40},
-		"the track record":     {blocks(text(t, "results/track-record.md"), "```sh\n"), 10},
-		"a job for GitHub":     {ofExample(workflow(t, "docs/ci/github.yml")), 2},
-		"a job for GitLab":     {ofExample(strings.Split(strings.ReplaceAll(text(t, "docs/ci/gitlab.yml"), "\n  - ", "\n"), "\n")), 2},
-		"a check for GitHub":   {workflow(t, "docs/ci/check-github.yml"), 2},
-		"a check for GitLab":   {strings.Split(strings.ReplaceAll(text(t, "docs/ci/check-gitlab.yml"), "\n  - ", "\n"), "\n"), 2},
-		"shards on GitHub":     {ofExample(workflow(t, "docs/ci/github-shards.yml")), 4},
-		"shards on GitLab":     {ofExample(strings.Split(strings.ReplaceAll(text(t, "docs/ci/gitlab-shards.yml"), "\n  - ", "\n"), "\n")), 4},
-		"the page on nights":   {ofExample(blocks(text(t, "docs/every-night.md"), "`(?:reckon |make )")), 5},
+		"the nightly workflow": {workflowCommands(t, ".github/workflows/nightly.yml"), 5},
+		"pull requests":        {workflowCommands(t, ".github/workflows/pull-request.yml"), 2},
+		"the nightly script":   {strings.Split(readRepoFile(t, ".ci/nightly"), "\n"), 3},
+		"the README and pages": {codeBlockLines(allDocs(t), "```(?:sh|console)\n"), 60},
+		"what was promised":    {codeBlockLines(readRepoFile(t, "harness/cli/testdata/promised.md"), "```(?:sh|console)\n"), 40},
+		"the track record":     {codeBlockLines(readRepoFile(t, "results/track-record.md"), "```sh\n"), 10},
+		"a job for GitHub":     {withExampleDrill(workflowCommands(t, "docs/ci/github.yml")), 2},
+		"a job for GitLab":     {withExampleDrill(strings.Split(strings.ReplaceAll(readRepoFile(t, "docs/ci/gitlab.yml"), "\n  - ", "\n"), "\n")), 2},
+		"a check for GitHub":   {workflowCommands(t, "docs/ci/check-github.yml"), 2},
+		"a check for GitLab":   {strings.Split(strings.ReplaceAll(readRepoFile(t, "docs/ci/check-gitlab.yml"), "\n  - ", "\n"), "\n"), 2},
+		"shards on GitHub":     {withExampleDrill(workflowCommands(t, "docs/ci/github-shards.yml")), 4},
+		"shards on GitLab":     {withExampleDrill(strings.Split(strings.ReplaceAll(readRepoFile(t, "docs/ci/gitlab-shards.yml"), "\n  - ", "\n"), "\n")), 4},
+		"the page on nights":   {withExampleDrill(codeBlockLines(readRepoFile(t, "docs/every-night.md"), "`(?:reckon |make )")), 5},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			commands := commandsOf(c.lines)
+			commands := extractCommands(c.lines)
 			if len(commands) < c.least {
 				t.Fatalf("only %d commands: %q", len(commands), commands)
 			}
 			for _, words := range commands {
-				if err := accepts(words); err != nil {
+				if err := validateCommand(words); err != nil {
 					t.Errorf("%s: %v", strings.Join(words, " "), err)
 				}
 			}
@@ -65,14 +65,14 @@ func TestCIExamplesKeepTheCampaignPageAndWorkInPrivateRepositories(t *testing.T)
 		"check-github.yml": {"actions: read", "security-events: write", "continue-on-error: true"},
 	} {
 		for _, setting := range settings {
-			if !strings.Contains(text(t, "docs/ci/"+file), setting) {
+			if !strings.Contains(readRepoFile(t, "docs/ci/"+file), setting) {
 				t.Errorf("%s is missing %q", file, setting)
 			}
 		}
 	}
 }
 
-func TestACommandThatIsNoneIsFound(t *testing.T) {
+func TestInvalidDocumentedCommandIsDetected(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
 		"make drill":             "",
@@ -85,11 +85,11 @@ func TestACommandThatIsNoneIsFound(t *testing.T) {
 		".ci/nightly results":                                    "",
 		".ci/nigthly":                                            "no such file",
 	} {
-		commands := commandsOf([]string{strings.TrimPrefix(line, "- ")})
+		commands := extractCommands([]string{strings.TrimPrefix(line, "- ")})
 		if len(commands) != 1 {
 			t.Fatalf("%s: %q", line, commands)
 		}
-		err := accepts(commands[0])
+		err := validateCommand(commands[0])
 		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: %v, want %q", line, err, want)
 		}
@@ -97,7 +97,7 @@ func TestACommandThatIsNoneIsFound(t *testing.T) {
 }
 
 // withExampleDrill replaces the path ci/drill.yaml with that of the example in docs/ci.
-func ofExample(lines []string) []string {
+func withExampleDrill(lines []string) []string {
 	out := slices.Clone(lines)
 	for i := range out {
 		out[i] = strings.ReplaceAll(out[i], "ci/drill.yaml", root+"/docs/ci/drill.yaml")
@@ -107,20 +107,20 @@ func ofExample(lines []string) []string {
 
 // allDocs returns the text of the README and all docs, with example drill paths replaced by an
 // existing file.
-func pages(t *testing.T) string {
+func allDocs(t *testing.T) string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	out := text(t, "README.md")
+	out := readRepoFile(t, "README.md")
 	for _, file := range files {
-		out += text(t, filepath.Join("docs", filepath.Base(file)))
+		out += readRepoFile(t, filepath.Join("docs", filepath.Base(file)))
 	}
 	return regexp.MustCompile(`\b(ci/drill|my-drill)\.yaml`).ReplaceAllString(out, root+"/docs/ci/drill.yaml")
 }
 
-func text(t *testing.T, path string) string {
+func readRepoFile(t *testing.T, path string) string {
 	t.Helper()
 	raw, err := os.ReadFile(filepath.Join(root, path))
 	if err != nil {
@@ -130,7 +130,7 @@ func text(t *testing.T, path string) string {
 }
 
 // workflowCommands returns the shell lines of all steps of a GitHub workflow.
-func workflow(t *testing.T, path string) []string {
+func workflowCommands(t *testing.T, path string) []string {
 	t.Helper()
 	var w struct {
 		On   map[string]any
@@ -141,7 +141,7 @@ func workflow(t *testing.T, path string) []string {
 			}
 		}
 	}
-	if err := yaml.Unmarshal([]byte(text(t, path)), &w); err != nil {
+	if err := yaml.Unmarshal([]byte(readRepoFile(t, path)), &w); err != nil {
 		t.Fatal(err)
 	}
 	if len(w.On) == 0 || len(w.Jobs) == 0 {
@@ -161,7 +161,7 @@ func workflow(t *testing.T, path string) []string {
 
 // codeBlockLines returns the lines of each code block or span whose start matches the regular
 // expression begin. It includes the matched text after the backticks.
-func blocks(text, begin string) []string {
+func codeBlockLines(text, begin string) []string {
 	var out []string
 	for _, at := range regexp.MustCompile(begin).FindAllStringIndex(text, -1) {
 		mark := text[at[0]:at[1]]
@@ -179,14 +179,14 @@ var separators = regexp.MustCompile(`\|\||&&|[;|]| # .*$`)
 
 // shellWord matches one shell word. Quoted parts may contain spaces, and variables are not
 // expanded.
-var word = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|[^\s'"])+`)
+var shellWord = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|[^\s'"])+`)
 
 // extractCommands returns the words of each call of reckon, make or a script in .ci.
-func commandsOf(lines []string) [][]string {
+func extractCommands(lines []string) [][]string {
 	var out [][]string
 	for _, line := range lines {
 		for _, command := range separators.Split(line, -1) {
-			words := wordsOf(command)
+			words := splitWords(command)
 			if len(words) > 0 && (slices.Contains([]string{"reckon", "make"}, filepath.Base(words[0])) || strings.HasPrefix(words[0], ".ci/")) {
 				out = append(out, words)
 			}
@@ -196,10 +196,10 @@ func commandsOf(lines []string) [][]string {
 }
 
 // splitWords splits a command into words and removes quotes and redirections.
-func wordsOf(command string) []string {
+func splitWords(command string) []string {
 	command = strings.TrimPrefix(strings.TrimSpace(command), "$ ")
 	var out []string
-	for _, w := range word.FindAllString(command, -1) {
+	for _, w := range shellWord.FindAllString(command, -1) {
 		if strings.HasPrefix(w, ">") {
 			break
 		}
@@ -209,10 +209,10 @@ func wordsOf(command string) []string {
 }
 
 // validateCommand returns an error if a command would be rejected. It does not run the command.
-func accepts(words []string) error {
+func validateCommand(words []string) error {
 	switch {
 	case words[0] == "make":
-		return isTarget(words[1:])
+		return checkMakeTargets(words[1:])
 	case strings.HasPrefix(words[0], ".ci/"):
 		info, err := os.Stat(filepath.Join(root, words[0]))
 		if err == nil && info.Mode()&0o111 == 0 {
@@ -238,7 +238,7 @@ func accepts(words []string) error {
 	return err
 }
 
-func isTarget(names []string) error {
+func checkMakeTargets(names []string) error {
 	raw, err := os.ReadFile(filepath.Join(root, "Makefile"))
 	if err != nil {
 		return err

@@ -24,7 +24,7 @@ func (a *app) builder(st *progress.Printer) (*toolchain.Builder, error) {
 	if err != nil {
 		return nil, err
 	}
-	from, err := toolchain.ParseFrom(a.from)
+	from, err := toolchain.ParseSources(a.from)
 	if err != nil {
 		return nil, exit.UsageError(fmt.Errorf("--from: %w", err))
 	}
@@ -41,10 +41,10 @@ func (a *app) engine(results string, keep bool, st *progress.Printer) (*engine.E
 		return nil, err
 	}
 	return &engine.Engine{
-		Results: results, Builder: builder, Clock: a.Clock, Keep: keep, Reckon: ownVersion(), Progress: st.RunStep,
-		Provider: func(cell plan.Cell, parts engine.Parts) (cluster.Provider, error) {
-			m := providers.Means{Root: clusters, Parts: parts, Builder: builder, Kubernetes: cell.Versions[scenario.Kubernetes], NodeImage: cell.NodeImage}
-			if cluster.Offered(cell.Provider).Has(cluster.Kubelet) { // real nodes start slowly, so report each step
+		Results: results, Builder: builder, Clock: a.Clock, KeepCluster: keep, ReckonVersion: ownVersion(), Progress: st.RunStep,
+		Provider: func(cell plan.Cell, parts engine.Artifacts) (cluster.Provider, error) {
+			m := providers.Config{Root: clusters, Artifacts: parts, Builder: builder, Kubernetes: cell.Versions[scenario.Kubernetes], NodeImage: cell.NodeImage}
+			if cluster.CapabilitiesOf(cell.Provider).Has(cluster.Kubelet) { // real nodes start slowly, so report each step
 				m.Progress = func(step string) { st.Printf("%s", step) }
 			}
 			return providers.New(cell.Provider, m)
@@ -53,8 +53,8 @@ func (a *app) engine(results string, keep bool, st *progress.Printer) (*engine.E
 }
 
 // addFromFlag registers --from on a command that downloads or builds components.
-func (a *app) fromFlag(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&a.from, "from", "", "where components may come from, in order: a list of "+strings.Join(toolchain.Choices(), ", ")+" (default: all of these)")
+func (a *app) addFromFlag(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&a.from, "from", "", "where components may come from, in order: a list of "+strings.Join(toolchain.SelectableSources(), ", ")+" (default: all of these)")
 }
 
 // textOptions returns the options for text output. Colour and width are set only for a terminal.

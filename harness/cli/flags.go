@@ -18,7 +18,7 @@ import (
 )
 
 // normalizeFlagName makes --format an alias of --output in every command.
-func oneName(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+func normalizeFlagName(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 	if name == "format" {
 		name = "output"
 	}
@@ -26,14 +26,14 @@ func oneName(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 }
 
 // addOutputFlag registers --output with the known formats. The first one is the default.
-func outputs(cmd *cobra.Command, output *string, known ...string) {
+func addOutputFlag(cmd *cobra.Command, output *string, known ...string) {
 	last := len(known) - 1
 	cmd.Flags().StringVarP(output, "output", "o", known[0], strings.Join(known[:last], ", ")+" or "+known[last])
 	complete(cmd, "output", known)
-	before(cmd, func(*cobra.Command) error { return oneOf("output", *output, known) })
+	addPreRunCheck(cmd, func(*cobra.Command) error { return checkOneOf("output", *output, known) })
 }
 
-func oneOf(what, got string, known []string) error {
+func checkOneOf(what, got string, known []string) error {
 	if slices.Contains(known, got) {
 		return nil
 	}
@@ -42,7 +42,7 @@ func oneOf(what, got string, known []string) error {
 
 // explainUnknownFlag adds a suggestion to the error for an unknown flag: --set if the name is a
 // scenario parameter, otherwise the most similar name.
-func unknownFlag(cmd *cobra.Command, err error) error {
+func explainUnknownFlag(cmd *cobra.Command, err error) error {
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
 	if !ok {
 		return err
@@ -52,7 +52,7 @@ func unknownFlag(cmd *cobra.Command, err error) error {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) { known = append(known, f.Name) })
 	if slices.Contains(known, "set") {
 		for _, s := range scenarios.All() {
-			known = append(known, scenario.Names(s.Defaults())...)
+			known = append(known, scenario.ParamNames(s.Defaults())...)
 		}
 	}
 	if slices.Contains(known, name) {
@@ -64,21 +64,21 @@ func unknownFlag(cmd *cobra.Command, err error) error {
 // targetFlags maps the flags that select a command's target to a description of their value. They
 // must not be empty: with an unset shell variable, the command would evaluate a different target
 // and might pass.
-var subjects = map[string]string{
+var targetFlags = map[string]string{
 	"fleet": "the path", "rollout": "the manifest", "deployment": "the manifest", "statefulset": "the manifest",
 	"drill": "the drill", "kubernetes": "the version", "context": "the context", "on": "the context", "plan": "the hash",
 }
 
 // mayBeEmpty lists the target flags for which the first release treated an empty value as unset.
 // Scripts may rely on that.
-var emptyAsBefore = []string{"gate --drill", "gate --fleet", "run --plan", "cluster up --kubernetes"}
+var mayBeEmpty = []string{"gate --drill", "gate --fleet", "run --plan", "cluster up --kubernetes"}
 
-func (a *app) checkSubjects(cmd *cobra.Command, _ []string) (err error) {
+func (a *app) checkTargetFlags(cmd *cobra.Command, _ []string) (err error) {
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		what, ok := subjects[f.Name]
+		what, ok := targetFlags[f.Name]
 		switch {
 		case !ok || f.Value.String() != "":
-		case slices.ContainsFunc(emptyAsBefore, func(use string) bool { return strings.HasSuffix(cmd.CommandPath()+" --"+f.Name, use) }):
+		case slices.ContainsFunc(mayBeEmpty, func(use string) bool { return strings.HasSuffix(cmd.CommandPath()+" --"+f.Name, use) }):
 			progress.PrintError(a.Err, fmt.Sprintf("--%s is empty, and counts as not given", f.Name))
 		default:
 			err = fmt.Errorf("--%s: %s is missing", f.Name, what)
@@ -88,7 +88,7 @@ func (a *app) checkSubjects(cmd *cobra.Command, _ []string) (err error) {
 }
 
 // requireDrillArg requires exactly one argument, the drill or scenario.
-func drillArg(cmd *cobra.Command, args []string) error {
+func requireDrillArg(cmd *cobra.Command, args []string) error {
 	switch len(args) {
 	case 0:
 		for _, kind := range []string{"rollout", "deployment", "statefulset"} { // each is both a flag and a scenario
@@ -104,7 +104,7 @@ func drillArg(cmd *cobra.Command, args []string) error {
 }
 
 // addPreRunCheck adds a flag validation to cmd. Its error becomes a usage error.
-func before(cmd *cobra.Command, check func(*cobra.Command) error) {
+func addPreRunCheck(cmd *cobra.Command, check func(*cobra.Command) error) {
 	earlier := cmd.PreRunE
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
 		if earlier != nil {
@@ -119,26 +119,26 @@ func before(cmd *cobra.Command, check func(*cobra.Command) error) {
 // examples formats command lines for the help text.
 func examples(commands ...string) string { return "  " + strings.Join(commands, "\n  ") }
 
-func parallelFlag(cmd *cobra.Command, parallel *int) {
+func addParallelFlag(cmd *cobra.Command, parallel *int) {
 	cmd.Flags().IntVar(parallel, "parallel", 0, "runs at a time (default: as the drill says, else 1)")
 }
 
-func resultsFlag(cmd *cobra.Command, dir *string) {
+func addResultsFlag(cmd *cobra.Command, dir *string) {
 	cmd.Flags().StringVar(dir, "results", lookup.DefaultResults, "directory for results")
 }
 
 // exitCodeMeanings describes each exit code for the help text.
-var meanings = map[int]string{
+var exitCodeMeanings = map[int]string{
 	exit.Pass: "all pass", exit.Fail: "a claim, or a guard that the drill counts, is broken", exit.Usage: "usage, drill file, or a component that cannot be had",
 	exit.Inconclusive: "inconclusive: too little was seen to tell", exit.Invalid: "invalid: the environment or the recorder failed",
 	exit.Aborted: "interrupted", exit.Refused: "refused: the cluster is not trusted, the plan's hash differs, or the campaign cannot go on", exit.Cleanup: "something is left that reckon clean removes",
 }
 
 // exitCodesHelp formats a list of exit codes for a command's help text.
-func exits(codes ...int) string {
+func exitCodesHelp(codes ...int) string {
 	out := "Exit codes:"
 	for _, code := range codes {
-		out += fmt.Sprintf("\n  %d  %s", code, meanings[code])
+		out += fmt.Sprintf("\n  %d  %s", code, exitCodeMeanings[code])
 	}
 	return out
 }

@@ -21,7 +21,7 @@ type gateFlags struct {
 }
 
 // defaultBaselines is the directory of the committed recordings of each release.
-const committed = "results/baselines"
+const defaultBaselines = "results/baselines"
 
 func newGate(a *app) *cobra.Command {
 	f := &gateFlags{}
@@ -41,7 +41,7 @@ Durations that differ are told and decide nothing. What will be run is told by
 reckon plan gate; all runs are a campaign, and --resume [CAMPAIGN] does what an
 interrupted one left.
 
-` + exits(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted, exit.Refused, exit.Cleanup)
+` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted, exit.Refused, exit.Cleanup)
 	cmd.Example = examples("reckon gate argo-rollouts v1.8.3 v1.9.2 --fleet ./manifests", "reckon gate argo-rollouts v1.8.3 v1.9.2 --baselines",
 		"reckon gate kubernetes v1.33.4 v1.34.3 --fleet ./manifests", "reckon gate --resume")
 	arguments := cmd.Args
@@ -56,7 +56,7 @@ interrupted one left.
 			f.Component, f.From, f.To = args[0], args[1], args[2]
 			return a.gate(cmd.Context(), f)
 		}
-		name, err := resumed(cmd, args, f.resume, plannedGate)
+		name, err := campaignToResume(cmd, args, f.resume, gatePlanFlags)
 		if err != nil {
 			return exit.UsageError(err)
 		}
@@ -64,9 +64,9 @@ interrupted one left.
 	}
 	cmd.Flags().StringVar(&f.recorded, "recorded", "", "run nothing: decide anew from this directory of recordings, such as an earlier gate's RESULTS/runs")
 	cmd.MarkFlagsMutuallyExclusive("baselines", "recorded")
-	resultsFlag(cmd, &f.results)
-	outputs(cmd, &f.output, "text", "json", "markdown", "html")
-	resumable(cmd, &f.resume)
+	addResultsFlag(cmd, &f.results)
+	addOutputFlag(cmd, &f.output, "text", "json", "markdown", "html")
+	addResumeFlag(cmd, &f.resume)
 	return cmd
 }
 
@@ -83,21 +83,21 @@ func newGatePlan(a *app) *cobra.Command {
 			return err
 		}
 		joined, _ := p.Join(&f.Gate)
-		return a.tellPlan(joined, f.output)
+		return a.outputPlan(joined, f.output)
 	}
-	outputs(cmd, &f.output, "text", "json")
+	addOutputFlag(cmd, &f.output, "text", "json")
 	return cmd
 }
 
 // command returns a command with the arguments and flags that `gate` and `plan gate` share.
 func (f *gateFlags) command(a *app) *cobra.Command {
 	cmd := &cobra.Command{Use: "gate COMPONENT OLD NEW", Args: baselinesArgs(3), ValidArgsFunction: completeGate}
-	overrideFlags(cmd, &f.Overrides)
-	a.fromFlag(cmd)
+	addOverrideFlags(cmd, &f.Overrides)
+	a.addFromFlag(cmd)
 	cmd.Flags().StringVar(&f.Drill, "drill", "", "drill file, shipped drill or scenario (default: rollouts-upgrade for argo-rollouts, deployments for kubernetes)")
 	cmd.Flags().StringVar(&f.Fleet, "fleet", "", "manifests that live through the change from OLD to NEW too (scenarios upgrade-noop and kubernetes-upgrade): a directory, a file, or - for standard input")
-	baselinesFlag(cmd, &f.Baselines, "take the old version's runs from this directory of recordings in place of running it")
-	parallelFlag(cmd, &f.Parallel)
+	addBaselinesFlag(cmd, &f.Baselines, "take the old version's runs from this directory of recordings in place of running it")
+	addParallelFlag(cmd, &f.Parallel)
 	cmd.Flags().IntVar(&f.Search, "search", 0, "argo-rollouts: also run so many of the shortest scripts that end otherwise on NEW, as reckon search finds them")
 	cmd.MarkFlagsMutuallyExclusive("baselines", "search")
 	completeBy(cmd, "drill", completeDrills)
@@ -115,9 +115,9 @@ func baselinesArgs(n int) cobra.PositionalArgs {
 	}
 }
 
-func baselinesFlag(cmd *cobra.Command, dir *string, help string) {
+func addBaselinesFlag(cmd *cobra.Command, dir *string, help string) {
 	cmd.Flags().StringVar(dir, "baselines", "", help)
-	cmd.Flags().Lookup("baselines").NoOptDefVal = committed
+	cmd.Flags().Lookup("baselines").NoOptDefVal = defaultBaselines
 }
 
 func (a *app) gate(ctx context.Context, f *gateFlags) error {
@@ -132,7 +132,7 @@ func (a *app) gate(ctx context.Context, f *gateFlags) error {
 		}
 		return a.decide(&f.Gate, sides, nil, f.output)
 	}
-	w, err := a.newWork(&runFlags{results: f.results})
+	w, err := a.newExecutor(&runFlags{results: f.results})
 	if err != nil {
 		return exit.UsageError(err)
 	}
@@ -140,7 +140,7 @@ func (a *app) gate(ctx context.Context, f *gateFlags) error {
 }
 
 func (a *app) resumeGate(ctx context.Context, name string, f *gateFlags) error {
-	w, err := a.newWork(&runFlags{results: f.results})
+	w, err := a.newExecutor(&runFlags{results: f.results})
 	if err != nil {
 		return exit.UsageError(err)
 	}
@@ -174,7 +174,7 @@ func (a *app) decide(f *upgrade.Gate, sides upgrade.Runs, codes []int, output st
 	case "html":
 		err = report.GateHTML(a.Out, d, sides[0], sides[1])
 	default:
-		err = report.Gate(a.Out, d, a.textOptions())
+		err = report.GateText(a.Out, d, a.textOptions())
 	}
 	if err != nil || code == exit.Pass {
 		return err

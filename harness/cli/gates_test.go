@@ -16,7 +16,7 @@ func TestGatePages(t *testing.T) {
 		t.Run(change, func(t *testing.T) {
 			t.Parallel()
 			args := append([]string{"gate", "argo-rollouts"}, strings.Fields(change)...)
-			code, page, stderr := inProcess(t, append(args, "--recorded", committed, "-o", "markdown")...)
+			code, page, stderr := inProcess(t, append(args, "--recorded", defaultBaselines, "-o", "markdown")...)
 			if code != want {
 				t.Fatalf("code %d, want %d: %s", code, want, stderr)
 			}

@@ -35,8 +35,8 @@ type guide struct {
 	hash string
 }
 
-func newGuide(t *testing.T, th *theirs) *guide {
-	g := &guide{shop: th.newService(t, "shop", laneA), dir: t.TempDir()}
+func newGuide(t *testing.T, th *liveCluster) *guide {
+	g := &guide{shop: th.newService(t, "shop", timedPauseSteps), dir: t.TempDir()}
 	page, err := os.ReadFile("../../docs/your-cluster.md")
 	if err != nil {
 		t.Fatal(err)
@@ -75,7 +75,7 @@ func (g *guide) begin(line string) *command {
 	g.t.Helper()
 	cmd := exec.Command("bash", "-o", "pipefail", "-c", strings.ReplaceAll(line, "HASH", g.hash))
 	cmd.Dir = g.dir
-	p := g.here()
+	p := g.testSandbox()
 	p.env = slices.Concat(p.env, g.env)
 	return p.startCommand(cmd)
 }
@@ -83,8 +83,8 @@ func (g *guide) begin(line string) *command {
 // finish waits for a command, and checks its exit code and the phrases in its output.
 func (g *guide) finish(c *command, code int, phrases ...string) string {
 	g.t.Helper()
-	c.exits(code)
-	output := c.errors() + c.stdout.String()
+	c.expectExit(code)
+	output := c.stderrText() + c.stdout.String()
 	g.t.Logf("$ %s\n%s", c.cmd.Args[len(c.cmd.Args)-1], output)
 	for _, phrase := range phrases {
 		if !strings.Contains(strings.Join(strings.Fields(output), " "), phrase) {
@@ -136,7 +136,7 @@ func (g *guide) expectRollbacks() {
 
 // followsTheGuide runs docs/your-cluster.md from its first command to its last. Reckon uses the
 // ServiceAccount that the page creates, with no permissions but the printed ones.
-func followsTheGuide(t *testing.T, th *theirs) {
+func followsTheGuide(t *testing.T, th *liveCluster) {
 	g := newGuide(t, th)
 	g.apply(strings.ReplaceAll(controllerManifest, "v1.8.3", "v1.8.2"))
 	g.succeed(g.next("-o role"))
@@ -158,7 +158,7 @@ func setImage(tag string) func(*v1alpha1.Rollout) {
 }
 
 func (g *guide) watchRollback() {
-	g.outlive(time.Second) // creation times have whole seconds, and must differ between versions
+	g.waitForAge(time.Second) // creation times have whole seconds, and must differ between versions
 	stable := g.rollout().Status.StableRS
 	g.edit("kubectl-edit", setImage("2"))
 	g.until("the second version is promoted", func(ro *v1alpha1.Rollout) bool {

@@ -29,13 +29,13 @@ import (
 )
 
 type importFlags struct {
-	importer.Known
+	importer.Options
 	manifest, results, output string
 	versions                  []string
 }
 
 // flagsByKind lists the flags that apply to each kind of evidence.
-var flagsFor = map[importer.Kind][]string{
+var flagsByKind = map[importer.Kind][]string{
 	importer.Log:    {"name", "version", "revision", "rollout"},
 	importer.Watch:  {"name", "version"},
 	importer.Gauges: {"connection-age", "request-limit"},
@@ -54,7 +54,7 @@ func newImport(a *app) *cobra.Command {
 
 What the evidence cannot answer is said first, and is never counted as held.
 
-` + exits(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive),
+` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive),
 		Example: examples("reckon import controller.log --rollout checkout.yaml --version argo-rollouts=v1.8.2",
 			"reckon import rollouts.json replicasets.json --version argo-rollouts=v1.9.2", "reckon import connections.csv --connection-age 30m"),
 		Args: cobra.MinimumNArgs(1),
@@ -75,8 +75,8 @@ What the evidence cannot answer is said first, and is never counted as held.
 	cmd.Flags().StringArrayVar(&f.versions, "version", nil, "release that ran, argo-rollouts=VERSION (default: as a log's first line says)")
 	cmd.Flags().DurationVar(&f.ConnectionAge, "connection-age", 0, "of gauges: istiod's keepaliveMaxServerConnectionAge; the chart's is 30m")
 	cmd.Flags().Float64Var(&f.RequestLimit, "request-limit", 0, "of gauges: PILOT_MAX_REQUESTS_PER_SECOND (default: istiod's own on one core, 20)")
-	resultsFlag(cmd, &f.results)
-	outputs(cmd, &f.output, "text", "json", "markdown", "junit")
+	addResultsFlag(cmd, &f.results)
+	addOutputFlag(cmd, &f.output, "text", "json", "markdown", "junit")
 	return cmd
 }
 
@@ -85,9 +85,9 @@ func (f *importFlags) check(files []importer.File, given func(flag string) bool)
 	if err != nil {
 		return err
 	}
-	for _, flag := range slices.Concat(flagsFor[importer.Log], flagsFor[importer.Gauges]) {
-		if given(flag) && !slices.Contains(flagsFor[kind], flag) {
-			return fmt.Errorf("--%s says nothing of %s, expected --%s", flag, kind, strings.Join(flagsFor[kind], ", --"))
+	for _, flag := range slices.Concat(flagsByKind[importer.Log], flagsByKind[importer.Gauges]) {
+		if given(flag) && !slices.Contains(flagsByKind[kind], flag) {
+			return fmt.Errorf("--%s says nothing of %s, expected --%s", flag, kind, strings.Join(flagsByKind[kind], ", --"))
 		}
 	}
 	switch {
@@ -98,7 +98,7 @@ func (f *importFlags) check(files []importer.File, given func(flag string) bool)
 	case f.results == "":
 		return errors.New("--results: the directory is missing")
 	}
-	f.Version, err = release(f.versions)
+	f.Version, err = parseRolloutsVersion(f.versions)
 	return err
 }
 
@@ -146,7 +146,7 @@ func readEvidence(paths []string) ([]importer.File, error) {
 		if bytes.HasPrefix(text, []byte("\x1f\x8b")) {
 			return nil, fmt.Errorf("%s is compressed: zcat FILE | reckon import -", name)
 		}
-		if text, err = strictyaml.UTF8(text); err != nil {
+		if text, err = strictyaml.ToUTF8(text); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 		out = append(out, importer.File{Name: name, Text: text})
@@ -163,32 +163,32 @@ func (a *app) importEvidence(ctx context.Context, files []importer.File, f impor
 		if err := json.Unmarshal(p.Cells[0].Params, &f.Rollout); err != nil {
 			return exit.UsageError(err)
 		}
-		f.Name = cmp.Or(f.Name, f.Rollout.Subject.Object().Name)
+		f.Name = cmp.Or(f.Name, f.Rollout.UserRollout.Object().Name)
 	}
-	h, recorded, err := importer.Record(files, f.Known, ownVersion())
-	if errors.Is(err, infer.ErrNothing) {
+	h, recorded, err := importer.Import(files, f.Options, ownVersion())
+	if errors.Is(err, infer.ErrNoMoves) {
 		return &exit.Error{Code: exit.Inconclusive, Err: err}
 	}
 	if err != nil {
 		return exit.UsageError(err)
 	}
 	cell := plan.Cell{Name: h.Cell, Drill: h.Drill, Scenario: h.Scenario, Params: h.Params, Versions: h.ModelVersions(), Provider: h.Cluster.Provider, Repeat: 1}
-	out, err := (&engine.Engine{Results: f.results, Clock: a.Clock}).Adopt(cell, 1, recorded)
+	out, err := (&engine.Engine{Results: f.results, Clock: a.Clock}).ImportRun(cell, 1, recorded)
 	if err != nil {
 		return &exit.Error{Code: exit.Invalid, Err: err}
 	}
 	if f.output == "text" {
-		out.Run.Verdict.Notes = a.unaskedFirst(out.Run.Verdict.Notes)
+		out.Run.Verdict.Notes = a.printSkippedNotes(out.Run.Verdict.Notes)
 	}
-	return a.told([]report.Run{out.Run}, []engine.RunDir{out.Dir}, f.output)
+	return a.printObservedRuns([]report.RunData{out.Run}, []engine.RunDir{out.Dir}, f.output)
 }
 
 // printSkippedNotes prints the notes about claims that could not be evaluated, and returns the
 // other notes.
-func (a *app) unaskedFirst(notes []string) (others []string) {
+func (a *app) printSkippedNotes(notes []string) (others []string) {
 	page := a.page()
 	for _, note := range notes {
-		if strings.HasPrefix(note, imported.NotAsked) {
+		if strings.HasPrefix(note, imported.SkippedPrefix) {
 			page.Text("", note)
 		} else {
 			others = append(others, note)

@@ -20,7 +20,7 @@ import (
 )
 
 // An interrupt must end a command that is blocked on reading its input.
-func TestInterruptEndsWhatOnlyReads(t *testing.T) {
+func TestInterruptEndsBlockedRead(t *testing.T) {
 	t.Parallel()
 	silent, held, err := os.Pipe() // never written to, so reads block
 	if err != nil {
@@ -48,7 +48,7 @@ func TestInterruptEndsWhatOnlyReads(t *testing.T) {
 // Every machine-readable result is available as JSON.
 func TestJSON(t *testing.T) {
 	t.Parallel()
-	run := committed + "/rollback-versions/rollback-window-argo-rollouts-v1.8.2-routing-services-1"
+	run := defaultBaselines + "/rollback-versions/rollback-window-argo-rollouts-v1.8.2-routing-services-1"
 	for args, want := range map[string]string{
 		"scenarios":                 `"name": "rollback-window"`,
 		"scenarios rollback-window": `"name": "minPodsPerReplicaSet"`,
@@ -60,7 +60,7 @@ func TestJSON(t *testing.T) {
 		"judge " + run:              `"exitCode": 0`,
 		"plan gate argo-rollouts v1.8.2 v1.8.3 --drill rollback-versions": `"argo-rollouts": "v1.8.3"`,
 		"compare " + run + " " + run:                                      `"cells": `,
-		"bisect scenario:rollback-window --set routing=subsets --good v1.7.2 --bad v1.10.1 --baselines=" + committed: `"first": "v1.8.2"`,
+		"bisect scenario:rollback-window --set routing=subsets --good v1.7.2 --bad v1.10.1 --baselines=" + defaultBaselines: `"first": "v1.8.2"`,
 	} {
 		t.Run(args, func(t *testing.T) {
 			t.Parallel()
@@ -75,7 +75,7 @@ func TestJSON(t *testing.T) {
 // Every command accepts both --output and --format.
 func TestOutputHasTwoNames(t *testing.T) {
 	t.Parallel()
-	run := committed + "/rollback-versions/rollback-window-argo-rollouts-v1.8.2-routing-services-1"
+	run := defaultBaselines + "/rollback-versions/rollback-window-argo-rollouts-v1.8.2-routing-services-1"
 	for _, args := range [][]string{{"drills"}, {"plan", "default"}, {"predict", "scaling"}, {"report", run}, {"judge", run}} {
 		_, want, _ := inProcess(t, append(args, "-o", "json")...)
 		for _, flag := range []string{"--output", "--format"} {
@@ -89,7 +89,7 @@ func TestOutputHasTwoNames(t *testing.T) {
 // TestCompletion checks the shell completions.
 func TestCompletion(t *testing.T) {
 	t.Parallel()
-	results := done(t, nil)
+	results := completedCampaign(t, nil)
 	for line, want := range map[string][]string{
 		"run ":                                      {"rollback-versions", "rollback-window", "scaling", ":0"}, // :0 lets the shell add files
 		"plan ":                                     {"rollback-versions", "gate"},
@@ -124,7 +124,7 @@ func TestCompletion(t *testing.T) {
 // Campaigns can be compared by name or by directory, in full or for one version.
 func TestCompareCampaigns(t *testing.T) {
 	t.Parallel()
-	results := done(t, nil)
+	results := completedCampaign(t, nil)
 	const name = "20261130T120000Z-rollback-versions"
 	for side, want := range map[string]string{
 		name: "10 cells compared: no difference\n",
@@ -147,10 +147,10 @@ func TestCompareCampaigns(t *testing.T) {
 }
 
 // A gate's campaign is resumed by `reckon gate`, and `reckon run` refuses it.
-func TestGatesAreCampaignsOfTheirOwn(t *testing.T) {
+func TestGateCampaignIsResumedOnlyByGate(t *testing.T) {
 	t.Parallel()
-	results := done(t, func(m *campaign.Manifest) {
-		m.Gate = &campaign.Gate{Component: "argo-rollouts", From: "v1.8.2", To: "v1.8.3"}
+	results := completedCampaign(t, func(m *campaign.Manifest) {
+		m.Gate = &campaign.GateSpec{Component: "argo-rollouts", From: "v1.8.2", To: "v1.8.3"}
 	})
 	const name = "20261130T120000Z-rollback-versions"
 	for args, want := range map[string]string{
@@ -168,7 +168,7 @@ func TestGatesAreCampaignsOfTheirOwn(t *testing.T) {
 }
 
 // A resumed gate includes the runs that were completed before the interruption.
-func TestAGateOfWhichNothingIsLeftDecidesAgain(t *testing.T) {
+func TestResumeCompletedGate(t *testing.T) {
 	t.Parallel()
 	drill := filepath.Join(t.TempDir(), "mine.yaml")
 	text := "apiVersion: reckon/v1\nkind: Drill\nmetadata: {name: deployments}\nspec:\n  scenarios:\n" +
@@ -181,9 +181,9 @@ func TestAGateOfWhichNothingIsLeftDecidesAgain(t *testing.T) {
 	if err := json.Unmarshal([]byte(stdout), p); code != exit.Pass || err != nil || len(p.Cells) != 4 {
 		t.Fatalf("code %d, %v, %d cells, %s", code, err, len(p.Cells), stderr)
 	}
-	results := finished(t, campaign.Manifest{
-		Began: time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC), Reckon: "another", Drill: drill, Plan: p,
-		Gate: &campaign.Gate{Component: "kubernetes", From: "v1.34.2", To: "v1.37.2"},
+	results := campaignFromBaselines(t, campaign.Manifest{
+		StartTime: time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC), ReckonVersion: "another", Drill: drill, Plan: p,
+		Gate: &campaign.GateSpec{Component: "kubernetes", From: "v1.34.2", To: "v1.37.2"},
 	})
 	code, stdout, stderr = inProcess(t, "gate", "--resume", "--results", results, "-o", "json", "--cache", t.TempDir())
 	if code != exit.Pass || !strings.Contains(stdout, `"outcome": "pass"`) || strings.Count(stdout, `"class": "unchanged"`) != 2 {

@@ -14,15 +14,15 @@ import (
 )
 
 // jobFlags are the flags that run a campaign in the pods of a Job.
-type podsFlags struct {
-	campaign.Pods
+type jobFlags struct {
+	campaign.JobSpec
 	cpu string
 }
 
 // jobOnlyFlags are the flags that require --on.
-var ofPods = []string{"namespace", "image", "shards", "cpu", "arch"}
+var jobOnlyFlags = []string{"namespace", "image", "shards", "cpu", "arch"}
 
-func (f *podsFlags) add(cmd *cobra.Command) {
+func (f *jobFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.Context, "on", "", "run the cells in the pods of one Job, on the cluster of this context")
 	cmd.Flags().StringVarP(&f.Namespace, "namespace", "n", "", "with --on: the Job's namespace (default: the one that is trusted for jobs)")
 	cmd.Flags().StringVar(&f.Image, "image", "", "with --on: where nodes get the image that reckon build --image made")
@@ -48,10 +48,10 @@ func nodeArch(flag string) (string, error) {
 	return "", fmt.Errorf("--arch: unknown architecture %q, expected %s or %s", flag, strings.Join(known, ", "), anyArch)
 }
 
-func (f *podsFlags) check(given func(flag string) bool) error {
+func (f *jobFlags) check(given func(flag string) bool) error {
 	if !given("on") {
-		if i := slices.IndexFunc(ofPods, given); i >= 0 {
-			return fmt.Errorf("--%s is for --on CONTEXT, which is missing", ofPods[i])
+		if i := slices.IndexFunc(jobOnlyFlags, given); i >= 0 {
+			return fmt.Errorf("--%s is for --on CONTEXT, which is missing", jobOnlyFlags[i])
 		}
 		return nil
 	}

@@ -27,43 +27,43 @@ import (
 
 // A jobFixture is a namespace with restricted Pod Security on a kind cluster, and a ServiceAccount
 // with the Role that Reckon prints.
-type yard struct {
+type jobFixture struct {
 	*shop
 	image string
-	wire  *wire
+	proxy *tcpProxy
 }
 
-func newYard(t *testing.T) *yard {
-	nodes := componenttest.Cluster(t, 2)
-	t.Setenv("RECKON", tier.Kind(t))
-	th, dir := &theirs{place: newPlace(t), admin: nodes.RESTConfig()}, t.TempDir()
-	th.client = th.as("kubectl")
-	y := &yard{shop: &shop{theirs: th, t: t, namespace: "ci", kubeconfig: filepath.Join(dir, "kubeconfig"), trust: filepath.Join(dir, "trust.yaml"), cache: dir}}
+func newJobFixture(t *testing.T) *jobFixture {
+	nodes := componenttest.NewCluster(t, 2)
+	t.Setenv("RECKON", tier.ReckonPathForKind(t))
+	th, dir := &liveCluster{sandbox: newSandbox(t), admin: nodes.RESTConfig()}, t.TempDir()
+	th.client = th.clientAs("kubectl")
+	y := &jobFixture{shop: &shop{liveCluster: th, t: t, namespace: "ci", kubeconfig: filepath.Join(dir, "kubeconfig"), trust: filepath.Join(dir, "trust.yaml"), cache: dir}}
 	built := th.start("build", "--for", "scaling", "--image", filepath.Join(dir, "image.tar"))
-	built.exits(0)
+	built.expectExit(0)
 	words := strings.Fields(built.stdout.String())
-	y.image, y.wire = words[len(words)-1], newWire(t, strings.TrimPrefix(th.admin.Host, "https://"))
-	y.do(nodes.LoadImages(t.Context(), filepath.Join(dir, "image.tar")))
+	y.image, y.proxy = words[len(words)-1], newTCPProxy(t, strings.TrimPrefix(th.admin.Host, "https://"))
+	y.must(nodes.LoadImages(t.Context(), filepath.Join(dir, "image.tar")))
 	y.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: y.namespace, Labels: map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}}})
 	y.create(&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "reckon", Namespace: y.namespace}})
-	y.login(y.wire.url())
+	y.login(y.proxy.url())
 	y.grant("run", "scaling", "-n", y.namespace)
 	return y
 }
 
-func (y *yard) do(err error) {
+func (y *jobFixture) must(err error) {
 	y.t.Helper()
 	if err != nil {
 		y.t.Fatal(err)
 	}
 }
 
-func (y *yard) reckon(args ...string) *command {
-	return y.here().run(append(args, "--kubeconfig", y.kubeconfig, "--trust", y.trust, "-o", "json")...)
+func (y *jobFixture) reckon(args ...string) *command {
+	return y.testSandbox().run(append(args, "--kubeconfig", y.kubeconfig, "--trust", y.trust, "-o", "json")...)
 }
 
 // campaign starts a campaign with the given numbers of cells and shards.
-func (y *yard) campaign(cells, shards int, more ...string) *command {
+func (y *jobFixture) campaign(cells, shards int, more ...string) *command {
 	text := "apiVersion: reckon/v1\nkind: Drill\nmetadata: {name: many}\nspec:\n  scenarios:\n"
 	for i := range cells {
 		text += fmt.Sprintf("  - {name: scaling, label: cell %d, params: {replicas: 1, sizes: [2]}}\n", i)
@@ -73,36 +73,36 @@ func (y *yard) campaign(cells, shards int, more ...string) *command {
 	return y.reckon(append([]string{file, "--on", "stage", "--image", y.image, "--shards", fmt.Sprint(shards), "--cpu", "900m"}, more...)...)
 }
 
-func (y *yard) pods() []corev1.Pod {
+func (y *jobFixture) pods() []corev1.Pod {
 	var all corev1.PodList
-	y.do(y.client.List(y.t.Context(), &all, client.InNamespace(y.namespace)))
+	y.must(y.client.List(y.t.Context(), &all, client.InNamespace(y.namespace)))
 	return all.Items
 }
 
 // expectEnd checks a command's exit code and standard error, and that no Job or pod remains.
-func (y *yard) ends(c *command, code int, said ...string) {
+func (y *jobFixture) expectEnd(c *command, code int, printed ...string) {
 	y.t.Helper()
-	c.exits(code)
-	for _, text := range said {
-		if !strings.Contains(c.errors(), text) {
-			y.t.Errorf("it does not say %q:\n%s", text, c.errors())
+	c.expectExit(code)
+	for _, text := range printed {
+		if !strings.Contains(c.stderrText(), text) {
+			y.t.Errorf("it does not say %q:\n%s", text, c.stderrText())
 		}
 	}
 	var jobs batchv1.JobList
-	if y.do(y.client.List(y.t.Context(), &jobs)); len(jobs.Items)+len(y.pods()) > 0 {
+	if y.must(y.client.List(y.t.Context(), &jobs)); len(jobs.Items)+len(y.pods()) > 0 {
 		y.t.Fatalf("%d Jobs and %d pods are left", len(jobs.Items), len(y.pods()))
 	}
 }
 
 // expectAllCells checks that each cell ran exactly once, in a pod.
-func (y *yard) whole(c *command, cells int) {
+func (y *jobFixture) expectAllCells(c *command, cells int) {
 	y.t.Helper()
 	var out struct{ Runs []judge.Verdict }
-	y.do(json.Unmarshal([]byte(c.stdout.String()), &out))
+	y.must(json.Unmarshal([]byte(c.stdout.String()), &out))
 	seen := map[string]bool{}
 	for _, v := range out.Runs {
-		if seen[v.Cell] = true; !strings.HasPrefix(v.Cluster.Facts[recording.RanIn], "pod reckon-") {
-			y.t.Errorf("%s ran in %q", v.Cell, v.Cluster.Facts[recording.RanIn])
+		if seen[v.Cell] = true; !strings.HasPrefix(v.Cluster.Facts[recording.RanInKey], "pod reckon-") {
+			y.t.Errorf("%s ran in %q", v.Cell, v.Cluster.Facts[recording.RanInKey])
 		}
 	}
 	if len(out.Runs) != cells || len(seen) != cells {
@@ -111,61 +111,61 @@ func (y *yard) whole(c *command, cells int) {
 }
 
 func TestACampaignAsAJob(t *testing.T) {
-	y := newYard(t)
-	y.start("trust", "-n", y.namespace, "--tier", "template").exits(0)
-	y.ends(y.campaign(1, 1), exit.Refused, "this command needs jobs")
-	y.start("trust", "-n", y.namespace, "--tier", "jobs").exits(0)
-	y.ends(y.campaign(1, 1, "--kubernetes", "v1.33.4"), exit.Usage, "it lacks kubernetes v1.33.4")
-	y.ends(y.campaign(1, 1, "--image", "No/Name"), exit.Usage, "InvalidImageName")
+	y := newJobFixture(t)
+	y.start("trust", "-n", y.namespace, "--tier", "template").expectExit(0)
+	y.expectEnd(y.campaign(1, 1), exit.Refused, "this command needs jobs")
+	y.start("trust", "-n", y.namespace, "--tier", "jobs").expectExit(0)
+	y.expectEnd(y.campaign(1, 1, "--kubernetes", "v1.33.4"), exit.Usage, "it lacks kubernetes v1.33.4")
+	y.expectEnd(y.campaign(1, 1, "--image", "No/Name"), exit.Usage, "InvalidImageName")
 
 	c := y.campaign(8, 1)
 	await.Until(t, "a pod", func() bool { return len(y.pods()) > 0 })
 	c.signal(syscall.SIGINT)
-	y.ends(c, exit.Aborted)
+	y.expectEnd(c, exit.Aborted)
 
-	y.losesLogs()
-	y.losesPods()
+	y.testLostLogs()
+	y.testLostPods()
 }
 
 // testLostLogs truncates one pod's log and rotates another's while the connection is down.
-func (y *yard) losesLogs() {
+func (y *jobFixture) testLostLogs() {
 	c := y.campaign(4, 2)
 	c.await("2 shards")
-	y.wire.set(true)
-	c.exits(exit.Cleanup)
+	y.proxy.setDown(true)
+	c.expectExit(exit.Cleanup)
 	await.Until(y.t, "the end of both pods", func() bool {
 		all := y.pods()
 		return len(all) == 2 && all[0].Status.Phase == corev1.PodSucceeded && all[1].Status.Phase == corev1.PodSucceeded
 	})
 	for i, edit := range []string{`/"number":3,/,$d`, `1,/"number":3,/d`} {
 		pod := y.pods()[i]
-		y.do(exec.Command("docker", "exec", pod.Spec.NodeName, "sh", "-c", fmt.Sprintf("sed -i '%s' /var/log/pods/ci_%s_*/reckon/0.log", edit, pod.Name)).Run())
+		y.must(exec.Command("docker", "exec", pod.Spec.NodeName, "sh", "-c", fmt.Sprintf("sed -i '%s' /var/log/pods/ci_%s_*/reckon/0.log", edit, pod.Name)).Run())
 	}
-	y.wire.set(false)
+	y.proxy.setDown(false)
 	c = y.reckon("--resume")
-	y.ends(c, exit.Inconclusive, "of shard 1 is cut after line 2", "of shard 2 has lost its beginning", "2 of 4 runs are left")
+	y.expectEnd(c, exit.Inconclusive, "of shard 1 is cut after line 2", "of shard 2 has lost its beginning", "2 of 4 runs are left")
 	c = y.reckon("--resume")
-	y.ends(c, exit.Pass)
-	y.whole(c, 4)
+	y.expectEnd(c, exit.Pass)
+	y.expectAllCells(c, 4)
 }
 
 // testLostPods deletes one pod and drains the node of the other.
-func (y *yard) losesPods() {
+func (y *jobFixture) testLostPods() {
 	before, c := len(y.runDirs()), y.campaign(24, 2)
 	c.await("2 of 24")
 	first, ctx := y.pods(), y.t.Context()
-	y.do(y.client.Delete(ctx, &first[0]))
+	y.must(y.client.Delete(ctx, &first[0]))
 	c.await("4 of 24")
 	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: first[1].Spec.NodeName}}
-	y.do(y.client.Patch(ctx, node, client.RawPatch("application/merge-patch+json", []byte(`{"spec":{"unschedulable":true}}`))))
+	y.must(y.client.Patch(ctx, node, client.RawPatch("application/merge-patch+json", []byte(`{"spec":{"unschedulable":true}}`))))
 	for _, pod := range y.pods() {
 		if pod.Spec.NodeName == node.Name {
-			y.do(client.IgnoreNotFound(y.client.SubResource("eviction").Create(ctx, &pod, &policyv1.Eviction{})))
+			y.must(client.IgnoreNotFound(y.client.SubResource("eviction").Create(ctx, &pod, &policyv1.Eviction{})))
 		}
 	}
-	y.ends(c, exit.Pass, first[0].Name+" of shard 1 was taken away", first[1].Name+" of shard 2 was taken away")
-	if y.whole(c, 24); len(y.runDirs()) != before+24 {
+	y.expectEnd(c, exit.Pass, first[0].Name+" of shard 1 was taken away", first[1].Name+" of shard 2 was taken away")
+	if y.expectAllCells(c, 24); len(y.runDirs()) != before+24 {
 		y.t.Errorf("%d runs were filed", len(y.runDirs())-before)
 	}
-	y.t.Log(c.errors())
+	y.t.Log(c.stderrText())
 }

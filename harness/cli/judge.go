@@ -28,36 +28,36 @@ func newJudge(a *app) *cobra.Command {
 as it is; a verdict that changed is said so. A recording that was cut or edited
 is refused.
 
-` + exits(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid),
+` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid),
 		Example: examples("reckon judge results/runs/latest", "reckon judge results/runs/*-nightly-* -o junit"),
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			return a.judge(args, output)
 		},
 	}
-	outputs(cmd, &output, "text", "json", "markdown", "junit")
+	addOutputFlag(cmd, &output, "text", "json", "markdown", "junit")
 	return cmd
 }
 
 func (a *app) judge(dirs []string, output string) error {
-	var runs []report.Run
+	var runs []report.RunData
 	var codes []int
 	for _, dir := range dirs {
 		if err := checkRunDir(dir); err != nil {
 			return err
 		}
-		run, err := engine.Judge(engine.RunDir(dir), engine.Prediction)
+		run, err := engine.Judge(engine.RunDir(dir), engine.PredictFromHeader)
 		if err != nil {
 			progress.PrintError(a.Err, "refused: "+err.Error())
 			codes = append(codes, exit.Invalid)
 			continue
 		}
-		a.noteChange(dir, run.Verdict)
+		a.warnIfVerdictChanged(dir, run.Verdict)
 		runs = append(runs, run)
 		codes = append(codes, exit.ForOutcome(run.Verdict.Outcome))
 	}
 	code := exit.Worst(codes)
-	if err := errors.Join(a.print(runs, output, code), a.lastLine(runs, 0, output)); err != nil {
+	if err := errors.Join(a.print(runs, output, code), a.printSummary(runs, 0, output)); err != nil {
 		return err
 	}
 	if code == exit.Pass {
@@ -79,7 +79,7 @@ func checkRunDir(dir string) error {
 }
 
 // warnIfVerdictChanged prints a warning if v differs from the verdict stored in dir.
-func (a *app) noteChange(dir string, v judge.Verdict) {
+func (a *app) warnIfVerdictChanged(dir string, v judge.Verdict) {
 	old, err := bounded.ReadFile(engine.RunDir(dir).File(engine.VerdictFile), engine.MaxJSONSize)
 	if errors.Is(err, fs.ErrNotExist) {
 		return
@@ -101,7 +101,7 @@ func newReport(a *app) *cobra.Command {
 			if err := checkRunDir(args[0]); err != nil {
 				return err
 			}
-			run, err := engine.Judge(engine.RunDir(args[0]), engine.Prediction)
+			run, err := engine.Judge(engine.RunDir(args[0]), engine.PredictFromHeader)
 			if err != nil {
 				return &exit.Error{Code: exit.Invalid, Err: fmt.Errorf("refused: %w", err)}
 			}
@@ -111,10 +111,10 @@ func newReport(a *app) *cobra.Command {
 			case "json":
 				return report.JSON(a.Out, run.Verdict)
 			}
-			runs := []report.Run{run}
-			return errors.Join(a.print(runs, output, 0), a.lastLine(runs, 0, output))
+			runs := []report.RunData{run}
+			return errors.Join(a.print(runs, output, 0), a.printSummary(runs, 0, output))
 		},
 	}
-	outputs(cmd, &output, "text", "json", "markdown", "html", "junit")
+	addOutputFlag(cmd, &output, "text", "json", "markdown", "html", "junit")
 	return cmd
 }

@@ -40,7 +40,7 @@ func TestWithoutAContainerEngineOnlyKindIsRefused(t *testing.T) {
 	}
 }
 
-func TestTheDoctorLetsAMachineDoWithoutGo(t *testing.T) {
+func TestDoctorTreatsGoAsOptional(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	if _, stdout, _ := inProcess(t, "doctor"); !strings.Contains(stdout, "lack  no go command") ||
 		!strings.Contains(stdout, "lack  the Go module registry was not queried") {
@@ -63,7 +63,7 @@ func withEngine(t *testing.T, script string) (calls string) {
 	return calls
 }
 
-func TestANodeImageThatCannotBeHadIsNoEnvironmentThatFails(t *testing.T) {
+func TestUnavailableNodeImageIsUsageError(t *testing.T) {
 	withEngine(t, `case "$1" in info) ;; *) echo "manifest unknown" >&2; exit 1 ;; esac`)
 	clusters := t.TempDir()
 	for _, args := range [][]string{
@@ -80,7 +80,7 @@ func TestANodeImageThatCannotBeHadIsNoEnvironmentThatFails(t *testing.T) {
 	}
 }
 
-func TestADoctorThatIsInterruptedFindsNothing(t *testing.T) {
+func TestInterruptedDoctorReportsNoResult(t *testing.T) {
 	calls := withEngine(t, "exec sleep 600")
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() {
@@ -98,7 +98,7 @@ func TestADoctorThatIsInterruptedFindsNothing(t *testing.T) {
 	}
 }
 
-func TestARemainderThatNeedsTheEngineIsNotForgotten(t *testing.T) {
+func TestLeftoverKindClusterIsReportedWithoutEngine(t *testing.T) {
 	withoutEngine(t)
 	clusters := t.TempDir()
 	dir := filepath.Join(clusters, ".kind", "crashed")

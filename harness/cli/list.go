@@ -18,7 +18,7 @@ import (
 )
 
 // listEntry is one row in the output of `reckon scenarios` or `reckon drills`.
-type listed struct {
+type listEntry struct {
 	Name    string `json:"name"`
 	Summary string `json:"summary"`
 }
@@ -35,23 +35,23 @@ func newScenarios(a *app) *cobra.Command {
 			if len(args) == 1 {
 				return a.describe(args[0], output)
 			}
-			var all []listed
+			var all []listEntry
 			for _, s := range scenarios.All() {
-				all = append(all, listed{s.Name(), s.Summary()})
+				all = append(all, listEntry{s.Name(), s.Summary()})
 			}
 			return a.list(all, output)
 		},
 	}
-	outputs(cmd, &output, "text", "json")
+	addOutputFlag(cmd, &output, "text", "json")
 	return cmd
 }
 
 // page returns a writer for text and tables on standard output.
-func (a *app) page() *report.Page { return report.NewPage(a.Out, a.textOptions().Width) }
+func (a *app) page() *report.Printer { return report.NewPrinter(a.Out, a.textOptions().Width) }
 
-func (a *app) list(all []listed, output string) error {
+func (a *app) list(all []listEntry, output string) error {
 	if output == "json" {
-		return encode(a.Out, all)
+		return encodeJSON(a.Out, all)
 	}
 	// Omit the header row, because scripts read the first column.
 	page, rows := a.page(), [][]string{}
@@ -63,8 +63,8 @@ func (a *app) list(all []listed, output string) error {
 }
 
 // scenarioDescription lists a scenario's requirements, components, parameters and guards.
-type described struct {
-	listed
+type scenarioDescription struct {
+	listEntry
 	Needs      []string            `json:"needs"`
 	Components map[string][]string `json:"components"` // by provider
 	Parameters []parameter         `json:"parameters"`
@@ -86,28 +86,28 @@ func (a *app) describe(name, output string) error {
 		return exit.UsageError(fmt.Errorf("%w; there are %s", err, strings.Join(scenarios.Names(), ", ")))
 	}
 	needs := s.Needs(s.Defaults())
-	d := described{listed: listed{s.Name(), s.Summary()}, Components: map[string][]string{}}
-	for _, p := range scenario.Describe(s.Defaults()) {
+	d := scenarioDescription{listEntry: listEntry{s.Name(), s.Summary()}, Components: map[string][]string{}}
+	for _, p := range scenario.DescribeParams(s.Defaults()) {
 		d.Parameters = append(d.Parameters, parameter(p))
 	}
 	for _, need := range needs {
 		d.Needs = append(d.Needs, string(need))
 	}
 	for _, provider := range cluster.Providers() {
-		if on := cluster.Offered(provider); len(on.Missing(needs)) == 0 {
+		if on := cluster.CapabilitiesOf(provider); len(on.Missing(needs)) == 0 {
 			d.Components[provider] = append([]string{scenario.Kubernetes}, s.Components(on)...)
 		}
 	}
-	if g, ok := s.(scenario.GuardNames); ok {
+	if g, ok := s.(scenario.GuardProvider); ok {
 		d.Guards = g.Guards()
 	}
 	if output == "json" {
-		return encode(a.Out, d)
+		return encodeJSON(a.Out, d)
 	}
-	return a.printDescribed(d, needs.String())
+	return a.printDescription(d, needs.String())
 }
 
-func (a *app) printDescribed(d described, needs string) error {
+func (a *app) printDescription(d scenarioDescription, needs string) error {
 	page := a.page()
 	page.Text("", d.Name+": "+d.Summary)
 	page.Text("needs: ", needs)
@@ -140,18 +140,18 @@ func newDrills(a *app) *cobra.Command {
 		Short: "List the drills that ship with reckon",
 		Args:  cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			var all []listed
+			var all []listEntry
 			for _, name := range drills.Shipped() {
 				d, err := drills.LoadShipped(name)
 				if err != nil {
 					return err
 				}
-				all = append(all, listed{name, d.Metadata.Summary})
+				all = append(all, listEntry{name, d.Metadata.Summary})
 			}
 			return a.list(all, output)
 		},
 	}
-	outputs(cmd, &output, "text", "json")
+	addOutputFlag(cmd, &output, "text", "json")
 	return cmd
 }
 

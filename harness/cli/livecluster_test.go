@@ -44,31 +44,31 @@ import (
 
 // A liveCluster is a cluster that the tests create. The commands under test treat it as a user's
 // existing cluster and get only a kubeconfig.
-type theirs struct {
-	*place
+type liveCluster struct {
+	*sandbox
 	dir    string
 	admin  *rest.Config
 	client client.Client
 }
 
 // newLiveCluster starts a cluster with Argo Rollouts and an audit log.
-func newTheirs(t *testing.T, version string) *theirs {
+func newLiveCluster(t *testing.T, version string) *liveCluster {
 	t.Helper()
-	p := newPlace(t)
+	p := newSandbox(t)
 	p.env = []string{"KUBERC=off", "KUBECONFIG=/nowhere"}
 	up := p.start("cluster", "up", "--name", "theirs", "--audit", "--version", "argo-rollouts="+version)
-	up.exits(0)
-	out := &theirs{place: p, dir: filepath.Join(p.clusters, "theirs")}
+	up.expectExit(0)
+	out := &liveCluster{sandbox: p, dir: filepath.Join(p.clusters, "theirs")}
 	var err error
 	if out.admin, err = clientcmd.BuildConfigFromFlags("", filepath.Join(out.dir, "kubeconfig")); err != nil {
 		t.Fatal(err)
 	}
-	out.client = out.as("kubectl-edit")
+	out.client = out.clientAs("kubectl-edit")
 	return out
 }
 
 // clientAs returns an admin client whose field manager is name.
-func (th *theirs) as(name string) client.Client {
+func (th *liveCluster) clientAs(name string) client.Client {
 	th.t.Helper()
 	config := rest.CopyConfig(th.admin)
 	config.UserAgent = name
@@ -127,7 +127,7 @@ spec:
 
 // A shop is a namespace with shopManifest and a ServiceAccount for Reckon.
 type shop struct {
-	*theirs
+	*liveCluster
 	t          *testing.T
 	namespace  string
 	kubeconfig string
@@ -139,7 +139,7 @@ type shop struct {
 }
 
 // newShop creates the service and a ServiceAccount without permissions.
-func (th *theirs) newShop(t *testing.T, namespace, steps string) *shop {
+func (th *liveCluster) newShop(t *testing.T, namespace, steps string) *shop {
 	t.Helper()
 	s := th.newService(t, namespace, steps)
 	s.create(&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "reckon", Namespace: namespace}})
@@ -148,9 +148,9 @@ func (th *theirs) newShop(t *testing.T, namespace, steps string) *shop {
 }
 
 // newService creates the service and waits until its first version is promoted.
-func (th *theirs) newService(t *testing.T, namespace, steps string) *shop {
+func (th *liveCluster) newService(t *testing.T, namespace, steps string) *shop {
 	t.Helper()
-	s := &shop{theirs: th, t: t, namespace: namespace, kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"), trust: filepath.Join(t.TempDir(), "trust.yaml"), cache: t.TempDir()}
+	s := &shop{liveCluster: th, t: t, namespace: namespace, kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"), trust: filepath.Join(t.TempDir(), "trust.yaml"), cache: t.TempDir()}
 	ctx := await.Context(t)
 	s.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
 	s.apply(strings.ReplaceAll(shopManifest, "STEPS", steps))
@@ -169,7 +169,7 @@ func (s *shop) create(o client.Object) {
 }
 
 // waitForAge waits until every ReplicaSet in the namespace is older than age.
-func (s *shop) outlive(age time.Duration) {
+func (s *shop) waitForAge(age time.Duration) {
 	s.t.Helper()
 	sets := &appsv1.ReplicaSetList{}
 	if err := s.client.List(s.t.Context(), sets, client.InNamespace(s.namespace)); err != nil || len(sets.Items) == 0 {
@@ -230,8 +230,8 @@ func (s *shop) loginWithCA(server string, ca []byte) {
 // grant applies the RBAC objects that a command prints.
 func (s *shop) grant(args ...string) {
 	s.t.Helper()
-	c := s.here().start(append(args, "-o", "role", "--subject", "serviceaccount:"+s.namespace+":reckon")...)
-	c.exits(0)
+	c := s.testSandbox().start(append(args, "-o", "role", "--subject", "serviceaccount:"+s.namespace+":reckon")...)
+	c.expectExit(0)
 	s.apply(c.stdout.String())
 }
 
@@ -253,8 +253,8 @@ func (s *shop) revokePods() {
 }
 
 // testSandbox returns the cluster's sandbox, bound to the shop's own test.
-func (s *shop) here() *place {
-	p := *s.place
+func (s *shop) testSandbox() *sandbox {
+	p := *s.sandbox
 	p.t = s.t
 	return &p
 }
@@ -262,7 +262,7 @@ func (s *shop) here() *place {
 // start runs a command as the ServiceAccount, with this shop's kubeconfig, trust file and cache.
 func (s *shop) start(args ...string) *command {
 	s.t.Helper()
-	return s.here().start(append(args, "--context", "stage", "--kubeconfig", s.kubeconfig, "--trust", s.trust, "--cache", s.cache)...)
+	return s.testSandbox().start(append(args, "--context", "stage", "--kubeconfig", s.kubeconfig, "--trust", s.trust, "--cache", s.cache)...)
 }
 
 func (s *shop) rollout() *v1alpha1.Rollout {
@@ -308,7 +308,7 @@ func (s *shop) edit(who string, change func(*v1alpha1.Rollout)) {
 	ro := s.rollout()
 	patch := client.MergeFrom(ro.DeepCopy())
 	change(ro)
-	if err := s.as(who).Patch(s.t.Context(), ro, patch); err != nil {
+	if err := s.clientAs(who).Patch(s.t.Context(), ro, patch); err != nil {
 		s.t.Fatal(err)
 	}
 }
@@ -372,7 +372,7 @@ func (s *shop) writes() []string {
 }
 
 // A tcpProxy forwards connections to the cluster and can simulate a network outage.
-type wire struct {
+type tcpProxy struct {
 	listener net.Listener
 	to       string
 
@@ -381,14 +381,14 @@ type wire struct {
 	conns []net.Conn
 }
 
-func newWire(t *testing.T, to string) *wire {
+func newTCPProxy(t *testing.T, to string) *tcpProxy {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &wire{listener: l, to: strings.TrimPrefix(to, "https://")}
-	t.Cleanup(func() { w.set(true); l.Close() })
+	w := &tcpProxy{listener: l, to: strings.TrimPrefix(to, "https://")}
+	t.Cleanup(func() { w.setDown(true); l.Close() })
 	go func() {
 		for {
 			in, err := l.Accept()
@@ -401,9 +401,9 @@ func newWire(t *testing.T, to string) *wire {
 	return w
 }
 
-func (w *wire) url() string { return "https://" + w.listener.Addr().String() }
+func (w *tcpProxy) url() string { return "https://" + w.listener.Addr().String() }
 
-func (w *wire) join(in net.Conn) {
+func (w *tcpProxy) join(in net.Conn) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	out, err := net.Dial("tcp", w.to)
@@ -417,7 +417,7 @@ func (w *wire) join(in net.Conn) {
 }
 
 // setDown closes all open connections. While cut is true, new ones are closed too.
-func (w *wire) set(cut bool) {
+func (w *tcpProxy) setDown(cut bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.cut = cut
@@ -436,7 +436,7 @@ func writeFile(t *testing.T, path, text string) {
 
 // replaceController kills the cluster's controller and starts the binary at path with the same
 // arguments.
-func (th *theirs) replaceController(t *testing.T, path string) {
+func (th *liveCluster) replaceController(t *testing.T, path string) {
 	t.Helper()
 	for _, p := range th.processes() {
 		if !strings.Contains(p.Command, "rollouts-controller") {

@@ -26,15 +26,15 @@ import (
 )
 
 // liveDrillFlags are the flags of a drill on an existing cluster.
-type stagedFlags struct {
-	yoursFlags
+type liveDrillFlags struct {
+	contextFlags
 	rbac       rbacFlags
 	allowDrift bool
 }
 
-func allowDriftFlag(cmd *cobra.Command, allow *bool) {
+func addAllowDriftFlag(cmd *cobra.Command, allow *bool) {
 	cmd.Flags().BoolVar(allow, "allow-drift", false, "with --context: change a Rollout that Argo CD or Flux manages; no sync may run during the drill")
-	before(cmd, func(cmd *cobra.Command) error {
+	addPreRunCheck(cmd, func(cmd *cobra.Command) error {
 		if *allow && !cmd.Flags().Changed("context") && cmd.Flag("output").Value.String() != roleOutput {
 			return errors.New("--allow-drift requires --context")
 		}
@@ -43,14 +43,14 @@ func allowDriftFlag(cmd *cobra.Command, allow *bool) {
 }
 
 // journalDir returns the directory in which drills record their changes to existing clusters.
-func (a *app) journals() (string, error) {
+func (a *app) journalDir() (string, error) {
 	cache, err := a.cacheDir()
 	return filepath.Join(cache, "staged"), err
 }
 
 // newLiveDrill returns a drill for a Rollout on an existing cluster. It does not contact the
 // cluster.
-func (a *app) stagedDrill(ctx context.Context, arg string, o plan.Overrides) (*livedrill.Drill, error) {
+func (a *app) newLiveDrill(ctx context.Context, arg string, o plan.Overrides) (*livedrill.Drill, error) {
 	namespace, name, ok := strings.Cut(o.Rollout, "/")
 	if !ok || namespace == "" || name == "" || strings.Contains(name, "/") {
 		return nil, exit.UsageError(fmt.Errorf("--rollout: with --context it names the Rollout there, expected NAMESPACE/NAME, not %q", o.Rollout))
@@ -69,65 +69,65 @@ func (a *app) stagedDrill(ctx context.Context, arg string, o plan.Overrides) (*l
 	if err := json.Unmarshal(cell.Params, &params); err != nil {
 		return nil, err
 	}
-	journals, err := a.journals()
+	journals, err := a.journalDir()
 	return &livedrill.Drill{
 		Run: livewatch.Run{Site: livewatch.Site{Namespace: namespace}, Drill: p.Drill, Cell: fmt.Sprintf("%s[%s/%s]", cell.Scenario, namespace, name), Guards: cell.Guards, Gate: cell.Gate,
-			Production: params.ProductionReplicas, Reckon: ownVersion()},
-		Name: name, Script: params.Script, Journals: journals,
+			ProductionReplicas: params.ProductionReplicas, ReckonVersion: ownVersion()},
+		Name: name, Script: params.Script, JournalDir: journals,
 	}, err
 }
 
 // loadLiveDrill loads a drill for the Rollout that --rollout names, and the tier needed to run it.
-func (a *app) loadStaged(ctx context.Context, arg string, o plan.Overrides, allowDrift bool) (*livedrill.Drill, trust.Tier, error) {
+func (a *app) loadLiveDrill(ctx context.Context, arg string, o plan.Overrides, allowDrift bool) (*livedrill.Drill, trust.Tier, error) {
 	if o.Rollout == "" {
 		return nil, "", exit.UsageError(errors.New("--rollout is missing: name the Rollout there, such as --rollout shop/checkout"))
 	}
-	d, err := a.stagedDrill(ctx, arg, o)
+	d, err := a.newLiveDrill(ctx, arg, o)
 	if err != nil {
 		return nil, "", err
 	}
 	d.AllowDrift = allowDrift
-	tier, err := livedrill.Tier(d.Script)
+	tier, err := livedrill.RequiredTier(d.Script)
 	return d, tier, exit.UsageError(err)
 }
 
 // planLiveDrill prints what a drill would do on an existing cluster. It needs read access only.
-func (a *app) planStaged(ctx context.Context, arg string, f stagedFlags, o plan.Overrides, output string) error {
-	d, tier, err := a.loadStaged(ctx, arg, o, f.allowDrift)
+func (a *app) planLiveDrill(ctx context.Context, arg string, f liveDrillFlags, o plan.Overrides, output string) error {
+	d, tier, err := a.loadLiveDrill(ctx, arg, o, f.allowDrift)
 	if err != nil {
 		return err
 	}
 	if output == roleOutput {
-		return a.printRBAC(f.rbac, slices.Concat(livedrill.Rights(d.Namespace, d.Name, d.Script), d.OptionalRights(), d.ControllerRights(f.rbac.controllerNamespace)))
+		return a.printRBAC(f.rbac, slices.Concat(livedrill.RequiredPermissions(d.Namespace, d.Name, d.Script), d.OptionalPermissions(), d.ControllerPermissions(f.rbac.controllerNamespace)))
 	}
-	if d.Site, d.Version, err = a.site(ctx, f.yoursFlags, d.Namespace, trust.Watch, o.Versions); err != nil {
+	if d.Site, d.Version, err = a.openNamespace(ctx, f.contextFlags, d.Namespace, trust.Watch, o.Versions); err != nil {
 		return err
 	}
 	p, err := d.Plan(ctx)
 	if err != nil {
 		return exit.AccessError(err)
 	}
-	lacks, err := d.Access.Missing(ctx, livedrill.Rights(d.Namespace, d.Name, d.Script))
+	missing, err := d.Access.MissingPermissions(ctx, livedrill.RequiredPermissions(d.Namespace, d.Name, d.Script))
 	if err != nil {
 		return exit.AccessError(err)
 	}
 	if output == "json" {
-		return encode(a.Out, struct {
+		return encodeJSON(a.Out, struct {
 			*livedrill.Plan
 			Hash string `json:"hash"`
 		}{p, p.Hash()})
 	}
 	var prerequisites []string
 	if !d.Access.Tier.Allows(tier) {
-		prerequisites = append(prerequisites, "raise the tier: "+trust.Command(f.context, d.Namespace, tier))
+		prerequisites = append(prerequisites, "raise the tier: "+trust.CommandLine(f.context, d.Namespace, tier))
 	}
-	for _, r := range lacks {
+	for _, r := range missing {
 		prerequisites = append(prerequisites, "grant "+r.String()+" (-o role prints the RBAC objects)")
 	}
-	return a.printStaged(p, prerequisites)
+	return a.printLivePlan(p, prerequisites)
 }
 
-func (a *app) printStaged(p *livedrill.Plan, prerequisites []string) error {
+func (a *app) printLivePlan(p *livedrill.Plan, prerequisites []string) error {
 	page := a.page()
 	page.Text("", fmt.Sprintf("%s on %s of %s (%s), %d replicas, Argo Rollouts %s, version %s", p.Drill, p.Rollout, p.Context, p.Server, p.Replicas, p.Version, p.Template))
 	page.Text("", "")
@@ -137,34 +137,34 @@ func (a *app) printStaged(p *livedrill.Plan, prerequisites []string) error {
 		if s.Skipped {
 			takes = "skipped"
 		}
-		rows = append(rows, []string{s.Title(i), s.By, s.Writes, takes, leftOf(s.Left)})
+		rows = append(rows, []string{s.Title(i), s.By, s.Writes, takes, describeStateAfterCrash(s.IfInterrupted)})
 	}
 	page.Table([]string{"MOVE", "MADE BY", "WRITES", "TAKES", "LEFT IF RECKON DIES THEN"}, rows...)
 	page.Text("", "")
 	page.Text("", fmt.Sprintf("duration: about %s, because timed pauses and scale-down delays are waited out. "+
 		"Pod start-up, analyses, moves that you make and the restore add to that.", p.Duration()))
-	if slices.ContainsFunc(p.Moves, func(s livedrill.Step) bool { return s.Skipped }) {
+	if slices.ContainsFunc(p.Moves, func(s livedrill.PlanStep) bool { return s.Skipped }) {
 		page.Text("", "skipped: the update will have finished by then. The move is made only if it has not.")
 	}
-	if slices.ContainsFunc(p.Moves, func(s livedrill.Step) bool { return s.Until != nil }) {
+	if slices.ContainsFunc(p.Moves, func(s livedrill.PlanStep) bool { return s.Until != nil }) {
 		page.Text("", "until: the report shows the weight that was reached, which can be higher.")
 	}
 	page.Text("", "")
 	head, rows := []string{"GUARD", "LIMIT"}, nil
 	for i, w := range p.Worst {
-		row := []string{w.Guard, number(w.Limit)}
-		for _, at := range w.At {
+		row := []string{w.Guard, formatNumber(w.Limit)}
+		for _, at := range w.Points {
 			if i == 0 {
 				head = append(head, strings.ToUpper(fmt.Sprintf("worst at %d replicas", at.Replicas)))
 			}
-			row = append(row, number(at.Value))
+			row = append(row, formatNumber(at.Value))
 		}
 		rows = append(rows, row)
 	}
 	page.Table(head, rows...)
 	if len(p.Worst) > 0 {
-		for _, at := range p.Worst[0].At[1:] {
-			page.Text("", fmt.Sprintf("%d replicas: %s", at.Replicas, at.Why))
+		for _, at := range p.Worst[0].Points[1:] {
+			page.Text("", fmt.Sprintf("%d replicas: %s", at.Replicas, at.Reason))
 		}
 	}
 	page.Text("", "")
@@ -185,15 +185,15 @@ func (a *app) printStaged(p *livedrill.Plan, prerequisites []string) error {
 	return page.Err()
 }
 
-func number(v float64) string { return strconv.FormatFloat(v, 'g', 4, 64) }
+func formatNumber(v float64) string { return strconv.FormatFloat(v, 'g', 4, 64) }
 
-func leftOf(r livedrill.Rest) string {
+func describeStateAfterCrash(r livedrill.SteadyState) string {
 	text := fmt.Sprintf("%s has all traffic", r.Stable)
 	switch {
 	case r.Aborted:
-		text = fmt.Sprintf("%s has all traffic, the update to %s is aborted", r.Stable, r.Wanted)
-	case r.Stable != r.Wanted:
-		text = fmt.Sprintf("%s has %d %%, %s the rest, until somebody promotes", r.Wanted, r.Weight, r.Stable)
+		text = fmt.Sprintf("%s has all traffic, the update to %s is aborted", r.Stable, r.Desired)
+	case r.Stable != r.Desired:
+		text = fmt.Sprintf("%s has %d %%, %s the rest, until somebody promotes", r.Desired, r.Weight, r.Stable)
 	}
 	if len(r.Unsafe) > 0 {
 		text += "; UNSAFE: " + strings.Join(r.Unsafe, ", ")
@@ -202,20 +202,20 @@ func leftOf(r livedrill.Rest) string {
 }
 
 // runLiveDrill runs a drill on an existing cluster, provided that its plan has the hash in --plan.
-func (a *app) runStaged(ctx context.Context, arg string, yours yoursFlags, f *runFlags) error {
+func (a *app) runLiveDrill(ctx context.Context, arg string, live contextFlags, f *runFlags) error {
 	if f.planHash == "" {
 		return &exit.Error{Code: exit.Refused, Err: errors.New("--plan is missing: look at `reckon plan` with the same flags first, which prints the hash")}
 	}
-	d, tier, err := a.loadStaged(ctx, arg, f.Overrides, f.allowDrift)
+	d, tier, err := a.loadLiveDrill(ctx, arg, f.Overrides, f.allowDrift)
 	if err != nil {
 		return err
 	}
-	if d.Site, d.Version, err = a.site(ctx, yours, d.Namespace, tier, f.Versions); err != nil {
+	if d.Site, d.Version, err = a.openNamespace(ctx, live, d.Namespace, tier, f.Versions); err != nil {
 		return err
 	}
-	d.Results, d.Say = f.results, a.newStatus().Printf
-	result, playErr := d.Play(ctx, f.planHash)
-	if _, refused := errors.AsType[*trust.Refusal](playErr); refused {
+	d.Results, d.Logf = f.results, a.newStatus().Printf
+	result, playErr := d.Execute(ctx, f.planHash)
+	if _, refused := errors.AsType[*trust.RefusalError](playErr); refused {
 		return &exit.Error{Code: exit.Refused, Err: playErr}
 	}
 	var codes []int
@@ -223,10 +223,10 @@ func (a *app) runStaged(ctx context.Context, arg string, yours yoursFlags, f *ru
 		codes = append(codes, exit.ForOutcome(result.Run.Verdict.Outcome))
 	}
 	if playErr != nil {
-		codes = append(codes, codeOfStaged(ctx, playErr))
+		codes = append(codes, liveDrillExitCode(ctx, playErr))
 	}
 	code := exit.Worst(codes)
-	err = a.printStagedRun(result, f.output, code)
+	err = a.printLiveRun(result, f.output, code)
 	if livedrill.IsStop(playErr) {
 		progress.PrintError(a.Err, "stopped: "+playErr.Error())
 	} else if playErr != nil {
@@ -238,7 +238,7 @@ func (a *app) runStaged(ctx context.Context, arg string, yours yoursFlags, f *ru
 		if f.output == "text" {
 			to = a.Out
 		}
-		fmt.Fprintln(to, report.Visible(result.Restored))
+		fmt.Fprintln(to, report.Sanitize(result.Restored))
 	}
 	if err != nil || code == exit.Pass {
 		return err
@@ -247,25 +247,25 @@ func (a *app) runStaged(ctx context.Context, arg string, yours yoursFlags, f *ru
 }
 
 // printLiveRun prints the report of a drill, if it has one.
-func (a *app) printStagedRun(result livedrill.Result, output string, code int) error {
+func (a *app) printLiveRun(result livedrill.Result, output string, code int) error {
 	if result.Run.Verdict.Outcome == "" {
 		return nil
 	}
-	runs := []report.Run{result.Run}
+	runs := []report.RunData{result.Run}
 	if err := a.print(runs, output, code); err != nil {
 		return err
 	}
 	if output == "text" {
 		a.printPaths(runs, []engine.RunDir{result.Dir}, "")
 	}
-	return a.lastLine(runs, 0, output)
+	return a.printSummary(runs, 0, output)
 }
 
 // liveDrillExitCode returns the exit code of a drill that ended early with err.
-func codeOfStaged(ctx context.Context, err error) int {
+func liveDrillExitCode(ctx context.Context, err error) int {
 	_, ended := errors.AsType[*livedrill.EndedError](err)
 	switch {
-	case cluster.LeftOf(err) != nil:
+	case cluster.AsCleanupError(err) != nil:
 		return exit.Cleanup
 	case ended || ctx.Err() != nil:
 		return exit.Aborted
@@ -274,16 +274,16 @@ func codeOfStaged(ctx context.Context, err error) int {
 }
 
 // cleanLiveCluster reverts the changes that drills left on an existing cluster.
-func (a *app) cleanYours(ctx context.Context, f yoursFlags) error {
-	access, err := a.openTrusted(ctx, f, trust.Wish{Context: f.context, Tier: trust.Watch})
+func (a *app) cleanLiveCluster(ctx context.Context, f contextFlags) error {
+	access, err := a.openTrusted(ctx, f, trust.Request{Context: f.context, Tier: trust.Watch})
 	if err != nil {
 		return err
 	}
-	dir, err := a.journals()
+	dir, err := a.journalDir()
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	left, err := livedrill.Journals(dir, access.UID)
+	left, err := livedrill.LoadJournals(dir, access.UID)
 	if err != nil {
 		return exit.UsageError(err)
 	}
@@ -292,15 +292,15 @@ func (a *app) cleanYours(ctx context.Context, f yoursFlags) error {
 		return nil
 	}
 	err = livedrill.Clean(ctx, left, func(j *livedrill.Journal) (*livedrill.Drill, error) {
-		access, err := a.yours(f).Open(ctx, a.Clock.Now(), trust.Wish{Context: f.context, Namespace: j.Namespace, Tier: trust.Template})
+		access, err := a.trustConfig(f).Open(ctx, a.Clock.Now(), trust.Request{Context: f.context, Namespace: j.Namespace, Tier: trust.Template})
 		return &livedrill.Drill{
-			Run: livewatch.Run{Site: livewatch.Site{Access: access, Namespace: j.Namespace, Clock: a.Clock}, Version: j.Version, Say: func(format string, args ...any) {
+			Run: livewatch.Run{Site: livewatch.Site{Access: access, Namespace: j.Namespace, Clock: a.Clock}, Version: j.Version, Logf: func(format string, args ...any) {
 				fmt.Fprintf(a.Out, format+"\n", args...)
 			}},
-			Name: j.Name, Journals: dir,
+			Name: j.Name, JournalDir: dir,
 		}, err
 	})
-	if _, refused := errors.AsType[*trust.Refusal](err); refused {
+	if _, refused := errors.AsType[*trust.RefusalError](err); refused {
 		return &exit.Error{Code: exit.Refused, Err: err}
 	}
 	if err != nil {

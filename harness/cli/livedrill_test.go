@@ -24,42 +24,42 @@ import (
 )
 
 // timedPauseSteps are the canary steps that the drill staged-rollback is written for.
-const laneA = "[{setWeight: 5}, {pause: {duration: 5s}}, {setWeight: 100}]"
+const timedPauseSteps = "[{setWeight: 5}, {pause: {duration: 5s}}, {setWeight: 100}]"
 
 // manualPauseSteps have an indefinite pause, so that each move of the drill writes something.
-const waiting = "[{setWeight: 5}, {pause: {}}, {setWeight: 100}]"
+const manualPauseSteps = "[{setWeight: 5}, {pause: {}}, {setWeight: 100}]"
 
-func TestAClusterOfSomebodys(t *testing.T) {
-	tier.Long.Need(t)
-	th := newTheirs(t, "v1.8.2")
+func TestDrillsOnExistingCluster(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
+	th := newLiveCluster(t, "v1.8.2")
 	t.Run("shops", func(t *testing.T) {
 		t.Run("the guide", func(t *testing.T) { t.Parallel(); followsTheGuide(t, th) })
-		t.Run("refusals", func(t *testing.T) { t.Parallel(); refusals(t, th) })
-		t.Run("interference", func(t *testing.T) { t.Parallel(); interference(t, th) })
+		t.Run("refusals", func(t *testing.T) { t.Parallel(); testRefusals(t, th) })
+		t.Run("interference", func(t *testing.T) { t.Parallel(); testInterference(t, th) })
 		steps, cuts := []int{3, 4}, []int{3}
-		if tier.Wide.Wanted() {
+		if tier.Wide.Enabled() {
 			steps = []int{1, 2, 3, 4, 5, 6, 7, 8}
 			cuts = steps[:7] // the last write already restores the Rollout
 		}
 		for _, n := range cuts {
-			t.Run(fmt.Sprintf("the wire is cut after write %d", n), func(t *testing.T) { t.Parallel(); wireCut(t, th, n) })
+			t.Run(fmt.Sprintf("the wire is cut after write %d", n), func(t *testing.T) { t.Parallel(); testConnectionLost(t, th, n) })
 		}
 		for _, n := range steps {
-			t.Run(fmt.Sprintf("killed after write %d", n), func(t *testing.T) { t.Parallel(); killed(t, th, n) })
+			t.Run(fmt.Sprintf("killed after write %d", n), func(t *testing.T) { t.Parallel(); testKilled(t, th, n) })
 		}
 	})
 }
 
 // drillArgs returns the arguments that plan and run share.
-func (s *shop) drill(name string) []string {
+func (s *shop) drillArgs(name string) []string {
 	return []string{name, "--rollout", s.namespace + "/checkout"}
 }
 
 // planDrill runs `reckon plan` and returns the plan and its hash.
-func (s *shop) planned(name string, flags ...string) (p livedrill.Plan, hash string) {
+func (s *shop) planDrill(name string, flags ...string) (p livedrill.Plan, hash string) {
 	s.t.Helper()
-	c := s.start(slices.Concat([]string{"plan", "-o", "json"}, s.drill(name), flags)...)
-	c.exits(0)
+	c := s.start(slices.Concat([]string{"plan", "-o", "json"}, s.drillArgs(name), flags)...)
+	c.expectExit(0)
 	var out struct {
 		livedrill.Plan
 		Hash string
@@ -70,17 +70,17 @@ func (s *shop) planned(name string, flags ...string) (p livedrill.Plan, hash str
 	return out.Plan, out.Hash
 }
 
-func (s *shop) play(name, hash string, flags ...string) *command {
+func (s *shop) startDrill(name, hash string, flags ...string) *command {
 	s.t.Helper()
-	return s.start(slices.Concat([]string{"run", "--results", s.t.TempDir(), "-o", "json", "--plan", hash}, s.drill(name), flags)...)
+	return s.start(slices.Concat([]string{"run", "--results", s.t.TempDir(), "-o", "json", "--plan", hash}, s.drillArgs(name), flags)...)
 }
 
 // grantAndTrust applies the RBAC objects that a command prints, and trusts the cluster at tier.
-func (s *shop) trusted(tier string, command ...string) {
+func (s *shop) grantAndTrust(tier string, command ...string) {
 	s.t.Helper()
 	s.grant(command...)
 	s.revokePods() // reading pods is optional; the guide's test has that permission
-	s.start("trust", "-n", s.namespace, "--tier", tier).exits(0)
+	s.start("trust", "-n", s.namespace, "--tier", tier).expectExit(0)
 }
 
 // verdict holds the fields of the JSON output that these tests check.
@@ -102,27 +102,27 @@ func verdictOf(t *testing.T, c *command) verdict {
 	return v
 }
 
-func refusals(t *testing.T, th *theirs) {
-	s := th.newShop(t, "refused", waiting)
+func testRefusals(t *testing.T, th *liveCluster) {
+	s := th.newShop(t, "refused", manualPauseSteps)
 	refused := func(want string, args ...string) {
 		t.Helper()
 		c := s.start(args...)
-		if c.exits(6); !strings.Contains(c.errors(), want) || strings.Count(c.errors(), "\n") != 1 {
-			t.Errorf("%v: expected one line with %q:\n%s", args, want, c.errors())
+		if c.expectExit(6); !strings.Contains(c.stderrText(), want) || strings.Count(c.stderrText(), "\n") != 1 {
+			t.Errorf("%v: expected one line with %q:\n%s", args, want, c.stderrText())
 		}
 	}
-	drill := append([]string{"plan"}, s.drill("staged-rollback")...)
+	drill := append([]string{"plan"}, s.drillArgs("staged-rollback")...)
 	refused("may not get the namespace kube-system", "trust", "-n", "refused")
-	s.trusted("template", "watch", "-n", "refused")
-	refused("has no right to", append([]string{"run", "--plan", func() string { _, hash := s.planned("staged-rollback"); return hash }()}, s.drill("staged-rollback")...)...)
+	s.grantAndTrust("template", "watch", "-n", "refused")
+	refused("has no right to", append([]string{"run", "--plan", func() string { _, hash := s.planDrill("staged-rollback"); return hash }()}, s.drillArgs("staged-rollback")...)...)
 	refused("the namespace other is not among those", "watch", "-n", "other", "rollout/checkout")
-	refused("--plan is missing", append([]string{"run"}, s.drill("staged-rollback")...)...)
-	_, old := s.planned("staged-rollback")
+	refused("--plan is missing", append([]string{"run"}, s.drillArgs("staged-rollback")...)...)
+	_, old := s.planDrill("staged-rollback")
 	s.edit("kubectl-scale", func(ro *v1alpha1.Rollout) { ro.Spec.Replicas = new(int32(3)) })
 	s.until("it has three pods", func(ro *v1alpha1.Rollout) bool {
 		return ro.Status.AvailableReplicas == 3 && ro.Status.Phase == v1alpha1.RolloutPhaseHealthy
 	})
-	refused("the plan has the hash", append([]string{"run", "--plan", old}, s.drill("staged-rollback")...)...)
+	refused("the plan has the hash", append([]string{"run", "--plan", old}, s.drillArgs("staged-rollback")...)...)
 	s.edit("argocd-controller", func(ro *v1alpha1.Rollout) {
 		ro.Annotations = map[string]string{"argocd.argoproj.io/tracking-id": "shop:argoproj.io/Rollout:refused/checkout"}
 	})
@@ -131,57 +131,57 @@ func refusals(t *testing.T, th *theirs) {
 
 // testInterference checks that a change by another client makes a run invalid. It runs behind a
 // proxy whose path contains "/api/", on a Rollout that Argo CD manages.
-func interference(t *testing.T, th *theirs) {
-	s := th.newShop(t, "git", waiting)
+func testInterference(t *testing.T, th *liveCluster) {
+	s := th.newShop(t, "git", manualPauseSteps)
 	s.loginThroughProxy("/api/endpoints/1/kubernetes")
 	file := s.t.TempDir() + "/drill.yaml"
 	writeFile(t, file, "apiVersion: reckon/v1\nkind: Drill\nmetadata: {name: drift}\nspec:\n  scenarios:\n  - {name: rollout, params: {script: [update, promote by you]}}\n")
-	s.trusted("template", "plan", file, "--rollout", "git/checkout")
+	s.grantAndTrust("template", "plan", file, "--rollout", "git/checkout")
 	s.edit("argocd-controller", func(ro *v1alpha1.Rollout) { ro.Labels = map[string]string{"team": "shop"} })
 	template := s.rollout().Spec.Template
-	_, hash := s.planned(file, "--allow-drift")
-	c := s.play(file, hash, "--allow-drift")
+	_, hash := s.planDrill(file, "--allow-drift")
+	c := s.startDrill(file, hash, "--allow-drift")
 	c.await("waiting for you to promote")
 	s.edit("kubectl-scale", func(ro *v1alpha1.Rollout) { ro.Spec.Replicas = new(int32(3)) })
 	c.await("by kubectl-scale")
-	c.exits(4)
+	c.expectExit(4)
 	if v := verdictOf(t, c); v.Runs[0].Outcome != "invalid" || v.Runs[0].Stopped || v.ExitCode != 4 {
 		t.Error(c.stdout.String())
 	}
-	if !strings.Contains(c.errors(), "Another client changed spec.replicas,") || !reflect.DeepEqual(s.rollout().Spec.Template, template) {
-		t.Errorf("%s\n%s", c.errors(), s.spec())
+	if !strings.Contains(c.stderrText(), "Another client changed spec.replicas,") || !reflect.DeepEqual(s.rollout().Spec.Template, template) {
+		t.Errorf("%s\n%s", c.stderrText(), s.spec())
 	}
 }
 
 // testKilled checks that a killed drill leaves the Rollout in the state that the plan announced,
 // and that clean restores everything that another client has not changed since.
-func killed(t *testing.T, th *theirs, after int) {
-	s := th.newShop(t, fmt.Sprintf("killed-%d", after), waiting)
-	s.trusted("template", "plan", "staged-rollback", "--rollout", s.namespace+"/checkout")
+func testKilled(t *testing.T, th *liveCluster, after int) {
+	s := th.newShop(t, fmt.Sprintf("killed-%d", after), manualPauseSteps)
+	s.grantAndTrust("template", "plan", "staged-rollback", "--rollout", s.namespace+"/checkout")
 	before, found := s.spec(), s.rollout().Status.StableRS
-	p, hash := s.planned("staged-rollback")
-	c := s.play("staged-rollback", hash)
+	p, hash := s.planDrill("staged-rollback")
+	c := s.startDrill("staged-rollback", hash)
 	await.Until(t, fmt.Sprintf("write %d", after), func() bool { return len(s.writes()) >= after })
 	c.signal(syscall.SIGKILL)
-	c.ends()
-	after = s.left(p, found)
+	c.wait()
+	after = s.awaitPlannedState(p, found)
 	want := before
-	const theirsNow = `[{"setWeight":40}]`
+	const editedSteps = `[{"setWeight":40}]`
 	if after == 4 { // the drill has changed the steps by now
 		ro := s.rollout()
-		patch := []byte(`{"spec":{"strategy":{"canary":{"steps":` + theirsNow + `}}}}`)
-		if err := s.as("kubectl-edit").Patch(t.Context(), ro, client.RawPatch(types.MergePatchType, patch)); err != nil {
+		patch := []byte(`{"spec":{"strategy":{"canary":{"steps":` + editedSteps + `}}}}`)
+		if err := s.clientAs("kubectl-edit").Patch(t.Context(), ro, client.RawPatch(types.MergePatchType, patch)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	again := s.start(append([]string{"run", "--plan", hash}, s.drill("staged-rollback")...)...)
-	if again.exits(6); !strings.Contains(again.errors(), "`reckon clean --context stage` does") {
-		t.Error(again.errors())
+	again := s.start(append([]string{"run", "--plan", hash}, s.drillArgs("staged-rollback")...)...)
+	if again.expectExit(6); !strings.Contains(again.stderrText(), "`reckon clean --context stage` does") {
+		t.Error(again.stderrText())
 	}
 	clean := s.start("clean")
-	clean.exits(0)
+	clean.expectExit(0)
 	if after == 4 {
-		if !strings.Contains(clean.stdout.String(), "Another client changed spec.strategy.canary.steps,") || !strings.Contains(s.spec(), theirsNow) {
+		if !strings.Contains(clean.stdout.String(), "Another client changed spec.strategy.canary.steps,") || !strings.Contains(s.spec(), editedSteps) {
 			t.Errorf("%s\n%s", clean.stdout.String(), s.spec())
 		}
 		return
@@ -196,18 +196,18 @@ func killed(t *testing.T, th *theirs, after int) {
 
 // awaitPlannedState waits for the state that the plan announces after the latest write, and returns
 // the number of writes. On a slow machine the drill may get further than the test intended.
-func (s *shop) left(p livedrill.Plan, found string) (writes int) {
+func (s *shop) awaitPlannedState(p livedrill.Plan, found string) (writes int) {
 	s.t.Helper()
 	s.until("it is left as announced", func(ro *v1alpha1.Rollout) bool {
 		writes = min(len(s.writes()), len(p.Moves))
-		return isLeft(ro, p.Moves[writes-1].Left, found)
+		return inPlannedState(ro, p.Moves[writes-1].IfInterrupted, found)
 	})
 	s.t.Logf("left after write %d", writes)
 	return writes
 }
 
 // inPlannedState reports whether the Rollout is in the steady state that the plan announced.
-func isLeft(ro *v1alpha1.Rollout, want livedrill.Rest, found string) bool {
+func inPlannedState(ro *v1alpha1.Rollout, want livedrill.SteadyState, found string) bool {
 	is := func(hash, named string) bool {
 		return hash == named || hash != found && strings.HasPrefix(named, "new ")
 	}
@@ -216,33 +216,33 @@ func isLeft(ro *v1alpha1.Rollout, want livedrill.Rest, found string) bool {
 		weight = int(ro.Status.Canary.Weights.Canary.Weight)
 	}
 	rest := ro.Status.Phase == v1alpha1.RolloutPhaseHealthy || ro.Status.Phase == v1alpha1.RolloutPhasePaused
-	return rest && is(ro.Status.StableRS, want.Stable) && is(ro.Status.CurrentPodHash, want.Wanted) && weight == want.Weight && ro.Status.Abort == want.Aborted
+	return rest && is(ro.Status.StableRS, want.Stable) && is(ro.Status.CurrentPodHash, want.Desired) && weight == want.Weight && ro.Status.Abort == want.Aborted
 }
 
 // testConnectionLost checks that a drill that loses its connection exits and reports what remains,
 // and that clean restores it.
-func wireCut(t *testing.T, th *theirs, after int) {
-	s := th.newShop(t, fmt.Sprintf("cut-%d", after), waiting)
-	w := newWire(t, th.admin.Host)
+func testConnectionLost(t *testing.T, th *liveCluster, after int) {
+	s := th.newShop(t, fmt.Sprintf("cut-%d", after), manualPauseSteps)
+	w := newTCPProxy(t, th.admin.Host)
 	s.login(w.url())
-	s.trusted("template", "plan", "staged-rollback", "--rollout", s.namespace+"/checkout")
+	s.grantAndTrust("template", "plan", "staged-rollback", "--rollout", s.namespace+"/checkout")
 	before, found := s.spec(), s.rollout().Status.StableRS
-	p, hash := s.planned("staged-rollback")
-	c := s.play("staged-rollback", hash)
+	p, hash := s.planDrill("staged-rollback")
+	c := s.startDrill("staged-rollback", hash)
 	await.Until(t, fmt.Sprintf("write %d", after), func() bool { return len(s.writes()) >= after })
-	w.set(true)
-	c.exits(7)
-	s.left(p, found)
-	if !strings.Contains(c.errors(), "reckon clean --context stage") {
-		t.Error(c.errors())
+	w.setDown(true)
+	c.expectExit(7)
+	s.awaitPlannedState(p, found)
+	if !strings.Contains(c.stderrText(), "reckon clean --context stage") {
+		t.Error(c.stderrText())
 	}
-	w.set(false)
-	s.start("clean").exits(0)
+	w.setDown(false)
+	s.start("clean").expectExit(0)
 	s.expectSpec(before)
 }
 
 // plainRollout is a template for further Rollouts without traffic routing.
-const another = `
+const plainRollout = `
 apiVersion: argoproj.io/v1alpha1
 kind: Rollout
 metadata: {name: NAME}
@@ -269,16 +269,16 @@ spec:
 `
 
 // Of five Rollouts, the upgrade redeploys only the one with a preferred anti-affinity.
-func TestAnUpgradeOfTheController(t *testing.T) {
-	tier.Wide.Need(t) // compiles two more releases
-	th := newTheirs(t, "v1.8.3")
+func TestWatchControllerUpgrade(t *testing.T) {
+	tier.Wide.SkipUnlessEnabled(t) // compiles two more releases
+	th := newLiveCluster(t, "v1.8.3")
 	next := t.TempDir()
-	th.start("build", "argo-rollouts@v1.9.2", "--into", next).exits(0)
-	s := th.newShop(t, "fleet", laneA)
+	th.start("build", "argo-rollouts@v1.9.2", "--into", next).expectExit(0)
+	s := th.newShop(t, "fleet", timedPauseSteps)
 	s.apply(controllerManifest)
 	preferred := "antiAffinity: {preferredDuringSchedulingIgnoredDuringExecution: {weight: 1}}"
 	for name, strategy := range map[string]string{"cart": "", "search": "steps: [{setWeight: 50}]", "mail": "maxSurge: 1", "spread": preferred} {
-		s.apply(strings.NewReplacer("NAME", name, "STRATEGY", strategy).Replace(another))
+		s.apply(strings.NewReplacer("NAME", name, "STRATEGY", strategy).Replace(plainRollout))
 	}
 	healthy := func(name, image string) {
 		t.Helper()
@@ -299,7 +299,7 @@ func TestAnUpgradeOfTheController(t *testing.T) {
 	healthy("spread", ":2")
 
 	s.grant("watch", "-n", "fleet", "--all")
-	s.start("trust", "-n", "fleet,argo-rollouts").exits(0)
+	s.start("trust", "-n", "fleet,argo-rollouts").expectExit(0)
 	c := s.start("watch", "-n", "fleet", "--all", "--results", t.TempDir(), "-o", "json")
 	c.await("watching 5 Rollouts in fleet")
 	th.replaceController(t, filepath.Join(next, "rollouts-controller"))
@@ -308,7 +308,7 @@ func TestAnUpgradeOfTheController(t *testing.T) {
 	if err := s.client.Patch(t.Context(), d, client.RawPatch(types.JSONPatchType, image)); err != nil {
 		t.Fatal(err)
 	}
-	c.exits(0)
+	c.expectExit(0)
 	v := verdictOf(t, c).Runs[0]
 	i := slices.IndexFunc(v.Claims, func(c struct{ ID, Observed, Status string }) bool { return c.ID == "fleet under v1.9.2" })
 	if v.Outcome != "pass" || i < 0 || v.Claims[i].Observed != "4 untouched, 1 redeployed" {

@@ -24,7 +24,7 @@ a campaign's own directory. Runs are copied below RESULTS and judged anew.
 Every cell must be there once, of the same plan. What lacks is named, and can be
 run here: ` + "`reckon run --resume`" + `.
 
-` + exits(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted),
+` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted),
 		Example: examples("reckon merge shards/*", "reckon merge results -o markdown"),
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -34,23 +34,23 @@ run here: ` + "`reckon run --resume`" + `.
 			return a.merge(cmd.Context(), args, f)
 		},
 	}
-	resultsFlag(cmd, &f.results)
-	outputs(cmd, &f.output, "text", "json", "markdown", "junit")
+	addResultsFlag(cmd, &f.results)
+	addOutputFlag(cmd, &f.output, "text", "json", "markdown", "junit")
 	return cmd
 }
 
 func (a *app) merge(ctx context.Context, paths []string, f *runFlags) error {
-	pieces, err := interrupt.Call(ctx, func() ([]campaign.Piece, error) { return campaign.Pieces(paths) })
+	pieces, err := interrupt.Call(ctx, func() ([]campaign.MergeInput, error) { return campaign.FindMergeInputs(paths) })
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	lacks, err := campaign.Lacks(pieces)
+	missing, err := campaign.FindMissing(pieces)
 	if err != nil {
 		return &exit.Error{Code: exit.Inconclusive, Err: fmt.Errorf("%w. Name those that belong together, by their own directories", err)}
 	}
-	w, err := a.newWork(f)
+	w, err := a.newExecutor(f)
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	return w.Merge(ctx, pieces, lacks)
+	return w.Merge(ctx, pieces, missing)
 }

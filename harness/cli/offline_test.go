@@ -118,16 +118,16 @@ func TestUsageErrorsAreOneLine(t *testing.T) {
 		"nothing to compare with":    {[]string{"compare", "x"}, 2, `reckon: accepts 2 arg(s), received 1 (usage: reckon compare A B [flags])`},
 		"no directory":               {[]string{"compare", "no/such", "no/such"}, 2, `reckon: no/such is neither a directory of recordings nor a campaign in results, which ` + "`reckon campaigns` lists"},
 		"no recordings":              {[]string{"compare", "testdata", "testdata"}, 2, `reckon: no recording in testdata`},
-		"no such choice":             {[]string{"compare", committed + "@argo-rollout=v1.8.2", committed}, 2, `reckon: ../../results/baselines@argo-rollout=v1.8.2: "argo-rollout=v1.8.2" is no choice, did you mean "argo-rollouts"?; expected KEY=VALUE`},
-		"no such version recorded":   {[]string{"compare", committed + "@argo-rollouts=v1.6.0", committed}, 2, `reckon: none of the `},
-		"no such repetition":         {[]string{"compare", committed + "@repetition=first", committed}, 2, `reckon: ../../results/baselines@repetition=first: repetition "first" is none, expected a number, odd or even`},
+		"no such choice":             {[]string{"compare", defaultBaselines + "@argo-rollout=v1.8.2", defaultBaselines}, 2, `reckon: ../../results/baselines@argo-rollout=v1.8.2: "argo-rollout=v1.8.2" is no choice, did you mean "argo-rollouts"?; expected KEY=VALUE`},
+		"no such version recorded":   {[]string{"compare", defaultBaselines + "@argo-rollouts=v1.6.0", defaultBaselines}, 2, `reckon: none of the `},
+		"no such repetition":         {[]string{"compare", defaultBaselines + "@repetition=first", defaultBaselines}, 2, `reckon: ../../results/baselines@repetition=first: repetition "first" is none, expected a number, odd or even`},
 		"a workload for a drill":     {[]string{"plan", "../../drills/testdata/invalid-deployment.yaml"}, 2, `reckon: ../../drills/testdata/invalid-deployment.yaml:2: kind: this is a Deployment of apps/v1, expected a drill (apiVersion: reckon/v1, kind: Drill)`},
 		"a parameter's version":      {[]string{"predict", "upgrade-noop", "--set", "to=1.9.2"}, 2, `reckon: --set to=1.9.2: to: "1.9.2" is no version, did you mean "v1.9.2"?`},
 		"no component to play":       {[]string{"cluster", "up", "--version", "argo-rollout=v1.9.2"}, 2, `reckon: --version argo-rollout=v1.9.2: no component "argo-rollout", did you mean "argo-rollouts"?; there are argo-rollouts, kubernetes`},
 		"a version to play, twice":   {[]string{"cluster", "up", "--version", "kubernetes=v1.34.2", "--kubernetes", "v1.34.2"}, 2, `reckon: --kubernetes v1.34.2: kubernetes is given twice`},
 		"a comma in a path":          {[]string{"run", "default", "--clusters", "/nowhere/a,b"}, 2, `reckon: /nowhere/a,b: kwok takes a path with a comma for two, --clusters DIR names one without`},
 		"an unknown output":          {[]string{"drills", "--format", "yaml"}, 2, `reckon: unknown output "yaml", expected one of text, json`},
-		"several versions":           {[]string{"compare", committed + "@drill=rollback-versions", committed + "@drill=rollback-versions,argo-rollouts=v1.8.2"}, 2, `reckon: ../../results/baselines@drill=rollback-versions has rollback-window[routing=services] with several versions, of which one must be chosen: `},
+		"several versions":           {[]string{"compare", defaultBaselines + "@drill=rollback-versions", defaultBaselines + "@drill=rollback-versions,argo-rollouts=v1.8.2"}, 2, `reckon: ../../results/baselines@drill=rollback-versions has rollback-window[routing=services] with several versions, of which one must be chosen: `},
 		"a gate for nothing":         {[]string{"gate", "etcd", "v3.6.15", "v3.6.16"}, 2, `reckon: --drill is missing: no drill is the default for etcd`},
 		"a gate of no version":       {[]string{"gate", "argo-rollouts", "1.8.3", "v1.9.2"}, 2, `reckon: --version argo-rollouts=1.8.3: "1.8.3" is no version, did you mean "v1.8.3"?`},
 		"a gate of another part":     {[]string{"gate", "istiod", "v1.8.3", "v1.9.2", "--drill", "rollback-versions"}, 2, `reckon: --version istiod=v1.8.3: no component "istiod"`},
@@ -149,7 +149,7 @@ func TestUsageErrorsAreOneLine(t *testing.T) {
 	}
 }
 
-func TestEmptyFlagsOfTheFirstReleaseAreStillTaken(t *testing.T) {
+func TestLegacyEmptyFlagsAreAccepted(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ args, flag string }{
 		{"plan gate argo-rollouts v1.8.3 v1.9.2", "--fleet"},
@@ -240,7 +240,7 @@ func TestPlanHashIsTheSameInEveryForm(t *testing.T) {
 }
 
 // runDir creates a run directory whose recording contains the given records.
-func runDir(t *testing.T, facts ...recording.Fact) string {
+func runDir(t *testing.T, facts ...recording.Record) string {
 	t.Helper()
 	var file bytes.Buffer
 	w, err := recording.NewWriter(&file, recording.Header{
@@ -271,9 +271,9 @@ func dirWith(t *testing.T, file []byte) string {
 	return dir
 }
 
-var fault = recording.Fact{T: 5e8, Fault: &recording.Fault{What: "kwok", Detail: "exited with status 1"}}
+var fault = recording.Record{T: 5e8, Fault: &recording.Fault{What: "kwok", Detail: "exited with status 1"}}
 
-func TestJudgeRefusesWhatIsNotWhole(t *testing.T) {
+func TestJudgeRefusesCorruptRecordings(t *testing.T) {
 	t.Parallel()
 	whole, err := os.ReadFile(filepath.Join(runDir(t, fault), engine.RecordingFile))
 	if err != nil {
@@ -344,16 +344,16 @@ func TestJudgeEndsWithTheWorstCode(t *testing.T) {
 	}
 }
 
-func TestJudgeSaysWhenTheVerdictChanged(t *testing.T) {
+func TestJudgeWarnsOfChangedVerdict(t *testing.T) {
 	t.Parallel()
 	dir := runDir(t)
 	_, verdict, _ := inProcess(t, "report", "--format", "json", dir)
 	path := filepath.Join(dir, engine.VerdictFile)
-	for text, said := range map[string]bool{verdict: false, "{}\n": true} {
+	for text, printed := range map[string]bool{verdict: false, "{}\n": true} {
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		if _, _, stderr := inProcess(t, "judge", dir); strings.Contains(stderr, "the verdict differs from the one in verdict.json") != said {
+		if _, _, stderr := inProcess(t, "judge", dir); strings.Contains(stderr, "the verdict differs from the one in verdict.json") != printed {
 			t.Errorf("stderr %q", stderr)
 		}
 		if left, err := os.ReadFile(path); err != nil || string(left) != text {

@@ -37,11 +37,11 @@ func TestPages(t *testing.T) {
 	}
 }
 
-const madeBy = "Made of the code by `make pages`; a test fails where it is stale."
+const generatedNotice = "Made of the code by `make pages`; a test fails where it is stale."
 
 func commandsPage(_ *testing.T, w io.Writer) {
 	top := newRoot(&app{IO: IO{Out: io.Discard, Err: io.Discard, Getenv: func(string) string { return "" }, Clock: clock.RealClock{}}})
-	fmt.Fprintf(w, "# Commands\n\nWhat `reckon COMMAND --help` says. What exit codes mean in full: [exit-codes.md](exit-codes.md).\n%s\n\n", madeBy)
+	fmt.Fprintf(w, "# Commands\n\nWhat `reckon COMMAND --help` says. What exit codes mean in full: [exit-codes.md](exit-codes.md).\n%s\n\n", generatedNotice)
 	fmt.Fprint(w, "| command | does |\n|---|---|\n")
 	var all []*cobra.Command
 	var collect func(*cobra.Command)
@@ -59,7 +59,7 @@ func commandsPage(_ *testing.T, w io.Writer) {
 	collect(top)
 	for _, c := range all {
 		name := strings.TrimPrefix(c.CommandPath(), "reckon ")
-		fmt.Fprintf(w, "| [`%s`](#%s) | %s |\n", name, strings.ReplaceAll(name, " ", "-"), cellOf(c.Short))
+		fmt.Fprintf(w, "| [`%s`](#%s) | %s |\n", name, strings.ReplaceAll(name, " ", "-"), escapeCell(c.Short))
 	}
 	fmt.Fprint(w, "| `completion SHELL` | Print completion for bash, zsh, fish or powershell |\n\n")
 	fmt.Fprintf(w, "Every command takes these flags:\n\n```text\n%s```\n", top.PersistentFlags().FlagUsages())
@@ -93,7 +93,7 @@ controller; the page behind a name says what happens, what is predicted and from
 
 | scenario | asks | clusters |
 |---|---|---|
-`, madeBy)
+`, generatedNotice)
 	for _, s := range scenarios.All() {
 		// A package with several scenarios has a page for each.
 		dir := strings.TrimPrefix(reflect.TypeOf(s).PkgPath(), "reckon.dev/reckon/")
@@ -106,11 +106,11 @@ controller; the page behind a name says what happens, what is predicted and from
 		}
 		var on []string
 		for _, provider := range cluster.Providers() {
-			if len(cluster.Offered(provider).Missing(s.Needs(s.Defaults()))) == 0 {
+			if len(cluster.CapabilitiesOf(provider).Missing(s.Needs(s.Defaults()))) == 0 {
 				on = append(on, provider)
 			}
 		}
-		fmt.Fprintf(w, "| [`%s`](../%s) | %s | %s |\n", s.Name(), page, cellOf(s.Summary()), strings.Join(on, ", "))
+		fmt.Fprintf(w, "| [`%s`](../%s) | %s | %s |\n", s.Name(), page, escapeCell(s.Summary()), strings.Join(on, ", "))
 	}
 	fmt.Fprint(w, `
 ## Parameters and guards
@@ -119,20 +119,20 @@ Set with `+"`--set NAME=VALUE`"+`, or below `+"`params`, `matrix` and `guards`"+
 `)
 	for _, s := range scenarios.All() {
 		fmt.Fprintf(w, "\n### %s\n\n| parameter | type | default | bounds | meaning |\n|---|---|---|---|---|\n", s.Name())
-		for _, p := range scenario.Describe(s.Defaults()) {
-			fmt.Fprintf(w, "| `%s` | %s | `%s` | %s | %s |\n", p.Name, p.Type, cellOf(p.Default), cellOf(p.Bounds), cellOf(p.Doc))
+		for _, p := range scenario.DescribeParams(s.Defaults()) {
+			fmt.Fprintf(w, "| `%s` | %s | `%s` | %s | %s |\n", p.Name, p.Type, escapeCell(p.Default), escapeCell(p.Bounds), escapeCell(p.Doc))
 		}
-		if g, ok := s.(scenario.GuardNames); ok && len(g.Guards()) > 0 {
+		if g, ok := s.(scenario.GuardProvider); ok && len(g.Guards()) > 0 {
 			fmt.Fprint(w, "\n| guard | meaning |\n|---|---|\n")
 			for _, name := range slices.Sorted(maps.Keys(g.Guards())) {
-				fmt.Fprintf(w, "| `%s` | %s |\n", name, cellOf(g.Guards()[name]))
+				fmt.Fprintf(w, "| `%s` | %s |\n", name, escapeCell(g.Guards()[name]))
 			}
 		}
 	}
 }
 
 func drillsPage(t *testing.T, w io.Writer) {
-	fmt.Fprintf(w, "# Shipped drills\n\n`reckon run NAME` runs one, `reckon plan NAME` says what that would be. Each is a [drill file](drills.md) to copy from.\n%s\n\n", madeBy)
+	fmt.Fprintf(w, "# Shipped drills\n\n`reckon run NAME` runs one, `reckon plan NAME` says what that would be. Each is a [drill file](drills.md) to copy from.\n%s\n\n", generatedNotice)
 	fmt.Fprint(w, "| drill | plays | runs | on |\n|---|---|---:|---|\n")
 	for _, name := range drills.Shipped() {
 		d, err := drills.LoadShipped(name)
@@ -147,11 +147,11 @@ func drillsPage(t *testing.T, w io.Writer) {
 		for _, c := range p.Cells {
 			runs += c.Repeat
 		}
-		fmt.Fprintf(w, "| [`%s`](../drills/%s.yaml) | %s | %d | %s |\n", name, name, cellOf(d.Metadata.Summary), runs, p.Cells[0].Provider)
+		fmt.Fprintf(w, "| [`%s`](../drills/%s.yaml) | %s | %d | %s |\n", name, name, escapeCell(d.Metadata.Summary), runs, p.Cells[0].Provider)
 	}
 }
 
 // escapeCell escapes text for a Markdown table cell.
-func cellOf(text string) string {
+func escapeCell(text string) string {
 	return strings.NewReplacer("|", `\|`, "\n", " ", "<", "&lt;").Replace(text)
 }

@@ -32,12 +32,12 @@ var fairWeight = patch{
 // it compiles a controller unless one is cached.
 func TestPatchedControllerBreaksClaims(t *testing.T) {
 	t.Parallel()
-	tier.Wide.Need(t)
-	p := newPlace(t)
-	dir := patched(t, fairWeight)
+	tier.Wide.SkipUnlessEnabled(t)
+	p := newSandbox(t)
+	dir := patchedSources(t, fairWeight)
 	// The ramp is slow enough for the controller to reconcile between the two pods.
-	cmd := p.run(small("--set", "ramp=3s", "--version", "argo-rollouts="+dir+"@"+patchedVersion)...)
-	cmd.exits(1)
+	cmd := p.run(shortRunArgs("--set", "ramp=3s", "--version", "argo-rollouts="+dir+"@"+patchedVersion)...)
+	cmd.expectExit(1)
 	v := wantVerdict(t, p.runDirs()[0], judge.Fail)
 	for _, c := range v.Claims {
 		if c.ID != "weights" {
@@ -57,17 +57,17 @@ func TestPatchedControllerBreaksClaims(t *testing.T) {
 			t.Errorf("component: %+v", c)
 		}
 	}
-	p.nothingLeft(nil)
+	p.expectNoLeaks(nil)
 }
 
 // For each fork, a gate must report an unpredicted change in exactly the scenario that the patch
 // affects.
 func TestGateFindsPatchedControllers(t *testing.T) {
 	t.Parallel()
-	tier.Wide.Need(t)
-	p := newPlace(t)
+	tier.Wide.SkipUnlessEnabled(t)
+	p := newSandbox(t)
 	const drill = "testdata/forks.yaml"
-	p.run(drill, "--version", "argo-rollouts="+patchedVersion).exits(0)
+	p.run(drill, "--version", "argo-rollouts="+patchedVersion).expectExit(0)
 	scenarios := []string{"rollback-window", "canary-abort", "canary-sizes"}
 	for _, fork := range []struct {
 		name string
@@ -95,9 +95,9 @@ func TestGateFindsPatchedControllers(t *testing.T) {
 		},
 	} {
 		t.Run(fork.name, func(t *testing.T) {
-			gate := p.start("gate", "argo-rollouts", patchedVersion, patched(t, fork.patch)+"@"+patchedVersion, "--drill", drill,
+			gate := p.start("gate", "argo-rollouts", patchedVersion, patchedSources(t, fork.patch)+"@"+patchedVersion, "--drill", drill,
 				"--baselines="+filepath.Join(p.results, "runs"), "--results", t.TempDir())
-			gate.exits(1)
+			gate.expectExit(1)
 			out := gate.stdout.String()
 			for _, scenario := range scenarios {
 				found := strings.Contains(out, "CHANGED, UNKNOWN  "+scenario+"[")
@@ -112,22 +112,22 @@ func TestGateFindsPatchedControllers(t *testing.T) {
 			}
 		})
 	}
-	p.nothingLeft(nil)
+	p.expectNoLeaks(nil)
 }
 
 // A controller that crashes on start during an upgrade breaks a claim. It does not make the run
 // invalid.
 func TestAVersionThatDoesNotStartBreaksAClaim(t *testing.T) {
 	t.Parallel()
-	tier.Wide.Need(t)
-	p := newPlace(t)
-	dir := patched(t, patch{
+	tier.Wide.SkipUnlessEnabled(t)
+	p := newSandbox(t)
+	dir := patchedSources(t, patch{
 		file: "cmd/rollouts-controller/main.go",
 		old:  "log.WithField(\"version\", version.GetVersion()).Info(\"Argo Rollouts starting\")",
 		new:  "log.Fatal(\"the fork does not like its configuration\")",
 	})
 	cmd := p.run("scenario:upgrade-noop", "--set", "from="+patchedVersion, "--set", "to="+dir+"@"+patchedVersion)
-	cmd.exits(1)
+	cmd.expectExit(1)
 	v := wantVerdict(t, p.runDirs()[0], judge.Fail)
 	for _, c := range v.Claims {
 		starts := strings.HasPrefix(c.ID, "starts ")
@@ -138,11 +138,11 @@ func TestAVersionThatDoesNotStartBreaksAClaim(t *testing.T) {
 			t.Errorf("the log of the version is not told: %+v", c)
 		}
 	}
-	p.nothingLeft(nil)
+	p.expectNoLeaks(nil)
 }
 
 // patchedSources copies the release's sources, applies the patch, and returns the directory.
-func patched(t *testing.T, alter patch) string {
+func patchedSources(t *testing.T, alter patch) string {
 	t.Helper()
 	const module = "github.com/argoproj/argo-rollouts"
 	out, err := exec.CommandContext(t.Context(), "go", "env", "GOMODCACHE").Output()

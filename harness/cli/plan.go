@@ -18,7 +18,7 @@ import (
 
 func newPlan(a *app) *cobra.Command {
 	var o plan.Overrides
-	var yours stagedFlags
+	var live liveDrillFlags
 	var output string
 	var shards int
 	cmd := &cobra.Command{
@@ -31,32 +31,32 @@ write, what the model predicts there, and what is left if Reckon dies in between
 is written, and read access is enough. -o role prints the RBAC objects for the run.`,
 		Example: examples("reckon plan default", "reckon plan my-drill.yaml -o json", "reckon plan default --shards 4 -o github", "sed s/v1.8.2/v1.9.2/ my-drill.yaml | reckon plan -",
 			"reckon plan staged-rollback --context stage --rollout shop/checkout"),
-		Args:              drillArg,
+		Args:              requireDrillArg,
 		ValidArgsFunction: completeDrills,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if yours.context != "" || output == roleOutput {
-				return a.planStaged(cmd.Context(), args[0], yours, o, output)
+			if live.context != "" || output == roleOutput {
+				return a.planLiveDrill(cmd.Context(), args[0], live, o, output)
 			}
 			p, err := lookup.Plan(cmd.Context(), args[0], o)
 			if err != nil {
 				return err
 			}
 			if shards != 0 {
-				return a.tellShards(p, shards, output)
+				return a.printShardPlan(p, shards, output)
 			}
-			return a.tellPlan(p, output)
+			return a.outputPlan(p, output)
 		},
 	}
-	cmd.AddCommand(endsAtOnce(newGatePlan(a)))
-	overrideFlags(cmd, &o)
-	parallelFlag(cmd, &o.Parallel)
-	yours.add(cmd)
-	yours.rbac.add(cmd)
-	yours.rbac.addControllerNamespace(cmd)
-	allowDriftFlag(cmd, &yours.allowDrift)
+	cmd.AddCommand(interruptible(newGatePlan(a)))
+	addOverrideFlags(cmd, &o)
+	addParallelFlag(cmd, &o.Parallel)
+	live.add(cmd)
+	live.rbac.add(cmd)
+	live.rbac.addControllerNamespace(cmd)
+	addAllowDriftFlag(cmd, &live.allowDrift)
 	cmd.Flags().IntVar(&shards, "shards", 0, "deal the cells to so many machines; -o github and gitlab print the matrix of jobs")
-	outputs(cmd, &output, "text", "json", "github", "gitlab", roleOutput)
-	before(cmd, func(*cobra.Command) error {
+	addOutputFlag(cmd, &output, "text", "json", "github", "gitlab", roleOutput)
+	addPreRunCheck(cmd, func(*cobra.Command) error {
 		if shards == 0 && (output == "github" || output == "gitlab") {
 			return fmt.Errorf("-o %s prints the jobs of --shards, which is missing", output)
 		}
@@ -65,11 +65,11 @@ is written, and read access is enough. -o role prints the RBAC objects for the r
 	return cmd
 }
 
-func (a *app) tellPlan(p *plan.Plan, output string) error {
+func (a *app) outputPlan(p *plan.Plan, output string) error {
 	if output != "json" {
 		return a.printPlan(p)
 	}
-	return encode(a.Out, struct {
+	return encodeJSON(a.Out, struct {
 		*plan.Plan
 		Hash  string   `json:"hash"`
 		Notes []string `json:"notes,omitempty"`
@@ -82,19 +82,19 @@ func (a *app) printPlan(p *plan.Plan) error {
 		cells = "1 cell"
 	}
 	page := a.page()
-	page.Text("", fmt.Sprintf("drill %s: %s, about %s with %d at a time, hash %s", p.Drill, cells, p.Expected().Round(time.Second), p.Parallel, p.Hash()))
+	page.Text("", fmt.Sprintf("drill %s: %s, about %s with %d at a time, hash %s", p.Drill, cells, p.ExpectedDuration().Round(time.Second), p.Parallel, p.Hash()))
 	page.Text("", "")
 	var rows [][]string
 	for _, c := range p.Cells {
 		rows = append(rows, []string{c.Name, strings.Join(c.Components(), ", "), c.Provider, clusterOf(c), strconv.Itoa(c.Repeat),
-			c.Expected().Round(time.Second).String(), fmt.Sprintf("claims %s, guards %s", c.Gate.Claims, c.Gate.Guards)})
+			c.ExpectedDuration().Round(time.Second).String(), fmt.Sprintf("claims %s, guards %s", c.Gate.Claims, c.Gate.Guards)})
 	}
 	page.Table([]string{"CELL", "VERSIONS", "PROVIDER", "CLUSTER", "REPEAT", "EXPECTED", "GATE"}, rows...)
 	page.Text("", "")
 	for _, note := range planVersionNotes(p) {
 		page.Text("note: ", note)
 	}
-	for _, line := range footnote(p) {
+	for _, line := range resourceNotes(p) {
 		page.Text("", line)
 	}
 	return page.Err()
@@ -108,22 +108,22 @@ func clusterOf(c plan.Cell) string {
 }
 
 // resourceNotes describes the clusters and other resources that the plan creates.
-func footnote(p *plan.Plan) []string {
+func resourceNotes(p *plan.Plan) []string {
 	var out []string
 	for _, name := range cluster.Providers() {
 		provider, _ := cluster.Describe(name) // cannot fail: name comes from Providers
 		on := slices.DeleteFunc(slices.Clone(p.Cells), func(c plan.Cell) bool { return c.Provider != name })
 		if slices.ContainsFunc(on, func(c plan.Cell) bool { return !c.SharesCluster }) {
-			out = append(out, "own: the run makes, and removes again, "+provider.Makes)
+			out = append(out, "own: the run makes, and removes again, "+provider.PlanText)
 		}
 		if slices.ContainsFunc(on, func(c plan.Cell) bool { return c.SharesCluster }) {
-			out = append(out, "shared: all runs with the same versions have, each in a namespace of its own, "+provider.Makes)
+			out = append(out, "shared: all runs with the same versions have, each in a namespace of its own, "+provider.PlanText)
 		}
 	}
 	return append(out, "No other cluster and no other kubeconfig is touched.")
 }
 
-func encode(w io.Writer, v any) error {
+func encodeJSON(w io.Writer, v any) error {
 	e := json.NewEncoder(w)
 	e.SetEscapeHTML(false)
 	e.SetIndent("", "  ")

@@ -44,7 +44,7 @@ func needsLinux(cmd *cobra.Command) bool {
 		return !isSet("list")
 	case "clean":
 		return !isSet("context")
-	case "cluster up", "cluster down", "cluster list", job.Verb:
+	case "cluster up", "cluster down", "cluster list", job.WorkerCommand:
 		return true
 	}
 	return false

@@ -81,7 +81,7 @@ func TestDockerRunQuotesArguments(t *testing.T) {
 func TestJobsRunOnThisArchitectureByDefault(t *testing.T) {
 	t.Parallel()
 	for flag, want := range map[string]string{"": runtime.GOARCH, "arm64": "arm64", "any": ""} {
-		f := podsFlags{Pods: campaign.Pods{Context: "ci", Image: "reckon", Shards: 1, Arch: flag}, cpu: "1"}
+		f := jobFlags{JobSpec: campaign.JobSpec{Context: "ci", Image: "reckon", Shards: 1, Arch: flag}, cpu: "1"}
 		if err := f.check(func(name string) bool { return name == "on" }); err != nil || f.Arch != want {
 			t.Errorf("--arch %q selects %q, want %q: %v", flag, f.Arch, want, err)
 		}

@@ -29,7 +29,7 @@ func newPredict(a *app) *cobra.Command {
 		Short: "Print the answer key, without a cluster",
 		Example: examples("reckon predict rollback-window --version argo-rollouts=v1.9.2 --set replicas=7",
 			"reckon predict canary-abort --set \"steps=$(yq .spec.strategy.canary.steps rollout.yaml)\""),
-		Args:              drillArg,
+		Args:              requireDrillArg,
 		ValidArgsFunction: completeDrills,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
@@ -44,34 +44,34 @@ func newPredict(a *app) *cobra.Command {
 			return a.predict(p, output, basis)
 		},
 	}
-	overrideFlags(cmd, &o)
+	addOverrideFlags(cmd, &o)
 	cmd.Flags().BoolVar(&basis, "basis", false, "also print the lines of source that each claim rests on")
-	outputs(cmd, &output, "text", "json")
+	addOutputFlag(cmd, &output, "text", "json")
 	return cmd
 }
 
 // cellPrediction is the prediction for one cell, as `reckon predict` prints it.
-type answerKey struct {
-	Cell   string        `json:"cell"`
-	Model  string        `json:"model"`
-	Notes  []string      `json:"notes,omitempty"`
-	Claims []answer      `json:"claims"`
-	Guards []guardAnswer `json:"guards"`
-	Tables []judge.Table `json:"tables"`
+type cellPrediction struct {
+	Cell   string            `json:"cell"`
+	Model  string            `json:"model"`
+	Notes  []string          `json:"notes,omitempty"`
+	Claims []claimPrediction `json:"claims"`
+	Guards []guardPrediction `json:"guards"`
+	Tables []judge.Table     `json:"tables"`
 
 	tablesFirst bool
 	changed     []string
-	turns       []judge.Turn
+	turns       []judge.DecisiveParam
 }
 
-type answer struct {
+type claimPrediction struct {
 	ID        string   `json:"id"`
 	Sentence  string   `json:"sentence"`
 	Predicted string   `json:"predicted"`
 	Basis     []string `json:"basis"`
 }
 
-type guardAnswer struct {
+type guardPrediction struct {
 	ID       string   `json:"id"`
 	Limit    float64  `json:"limit"`
 	Expected *float64 `json:"expected"`
@@ -80,55 +80,55 @@ type guardAnswer struct {
 }
 
 func (a *app) predict(p *plan.Plan, output string, basis bool) error {
-	var keys []answerKey
+	var keys []cellPrediction
 	for _, c := range p.Cells {
 		s, params, err := c.Load()
 		if err != nil {
 			return exit.UsageError(err)
 		}
-		in := scenario.Input{Params: params, Versions: plan.ModelVersions(c.Versions), On: cluster.Offered(c.Provider), Guards: c.Guards}
+		in := scenario.Input{Params: params, Versions: plan.ModelVersions(c.Versions), Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: c.Guards}
 		prediction, err := scenario.Predict(s, in)
 		if err != nil {
 			return exit.UsageError(err)
 		}
-		key := keyOf(c.Name, prediction)
+		key := newCellPrediction(c.Name, prediction)
 		if output == "text" {
-			key.Claims, key.changed = folded(key.Claims), scenario.Changed(s.Defaults(), params)
-			if a.verbose || len(p.Cells) <= report.Few { // this costs as much as dozens of predictions
-				key.turns = scenario.Turns(s, in, prediction)
+			key.Claims, key.changed = collapseClaims(key.Claims), scenario.ChangedParams(s.Defaults(), params)
+			if a.verbose || len(p.Cells) <= report.MaxDetailedRuns { // this costs as much as dozens of predictions
+				key.turns = scenario.FindDecisiveParams(s, in, prediction)
 			}
 		}
 		keys = append(keys, key)
 	}
 	if output == "json" {
-		return encode(a.Out, keys)
+		return encodeJSON(a.Out, keys)
 	}
 	page := a.page()
 	for i, k := range keys {
 		if i > 0 {
 			page.Text("", "")
 		}
-		printKey(page, k, p.Cells[i], basis)
+		printPrediction(page, k, p.Cells[i], basis)
 	}
 	return page.Err()
 }
 
-func keyOf(cell string, p judge.Prediction) answerKey {
-	k := answerKey{Cell: cell, Model: p.Model, Notes: p.Notes, Tables: p.Tables, tablesFirst: p.TablesFirst}
+func newCellPrediction(cell string, p judge.Prediction) cellPrediction {
+	k := cellPrediction{Cell: cell, Model: p.Model, Notes: p.Notes, Tables: p.Tables, tablesFirst: p.TablesFirst}
 	for _, c := range p.Claims {
-		k.Claims = append(k.Claims, answer{c.ID, c.Sentence, c.Check.Predicted(), c.Basis})
+		k.Claims = append(k.Claims, claimPrediction{c.ID, c.Sentence, c.Check.Predicted(), c.Basis})
 	}
 	for _, g := range p.Guards {
-		k.Guards = append(k.Guards, guardAnswer{g.ID, g.Limit, g.Expected, cmp.Or(p.Counted(g.Series), g.Sentence)})
+		k.Guards = append(k.Guards, guardPrediction{g.ID, g.Limit, g.Expected, cmp.Or(p.Counted(g.Series), g.Sentence)})
 	}
 	return k
 }
 
-func printKey(page *report.Page, k answerKey, c plan.Cell, basis bool) {
+func printPrediction(page *report.Printer, k cellPrediction, c plan.Cell, basis bool) {
 	if len(k.changed) == 0 {
 		k.changed = []string{"defaults"}
 	}
-	page.Text("", fmt.Sprintf("%s, %s, model %s", k.Cell, versionsOf(c), k.Model))
+	page.Text("", fmt.Sprintf("%s, %s, model %s", k.Cell, describeVersions(c), k.Model))
 	page.Text("parameters: ", strings.Join(k.changed, " "))
 	if k.tablesFirst {
 		printTables(page, k.Tables)
@@ -162,7 +162,7 @@ func printKey(page *report.Page, k answerKey, c plan.Cell, basis bool) {
 	}
 }
 
-func printTables(page *report.Page, tables []judge.Table) {
+func printTables(page *report.Printer, tables []judge.Table) {
 	for _, t := range tables {
 		page.Text("", "")
 		page.Text("", t.Title)
@@ -170,7 +170,7 @@ func printTables(page *report.Page, tables []judge.Table) {
 	}
 }
 
-func guardRows(guards []guardAnswer) [][]string {
+func guardRows(guards []guardPrediction) [][]string {
 	var rows [][]string
 	for _, g := range guards {
 		expected := "-"
@@ -187,7 +187,7 @@ func guardRows(guards []guardAnswer) [][]string {
 
 // describeVersions lists a cell's component versions. It omits Kubernetes if the cell tests Argo
 // Rollouts.
-func versionsOf(c plan.Cell) string {
+func describeVersions(c plan.Cell) string {
 	out := slices.DeleteFunc(c.Components(), func(text string) bool {
 		return strings.HasPrefix(text, scenario.Kubernetes+" ") && c.Versions[scenario.ArgoRollouts] != ""
 	})

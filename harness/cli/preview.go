@@ -17,11 +17,11 @@ import (
 
 // previewPredictions prints the predictions of a small campaign if its components are not cached
 // yet. Predictions need no components, and compiling them takes a long time.
-func (a *app) meanwhile(b *toolchain.Builder, st *progress.Printer, cells []plan.Cell) {
-	if a.quiet || len(cells) > report.Few {
+func (a *app) previewPredictions(b *toolchain.Builder, st *progress.Printer, cells []plan.Cell) {
+	if a.quiet || len(cells) > report.MaxDetailedRuns {
 		return
 	}
-	lacking := missing(b, cells)
+	lacking := uncachedComponents(b, cells)
 	if len(lacking) == 0 {
 		return
 	}
@@ -29,14 +29,14 @@ func (a *app) meanwhile(b *toolchain.Builder, st *progress.Printer, cells []plan
 	beside.Out = a.Err                                          // standard output is reserved for the results
 	_ = beside.predict(&plan.Plan{Cells: cells}, "text", false) // the runs will report the same errors
 	fmt.Fprintln(a.Err)
-	st.Printf("the runs wait for %s", waitingFor(lacking, runtime.GOMAXPROCS(0)))
+	st.Printf("the runs wait for %s", describeBuildWait(lacking, runtime.GOMAXPROCS(0)))
 }
 
 // uncachedComponents returns the components that the cells need and that are not in the cache.
-func missing(b *toolchain.Builder, cells []plan.Cell) []toolchain.Request {
+func uncachedComponents(b *toolchain.Builder, cells []plan.Cell) []toolchain.Request {
 	var out []toolchain.Request
 	for _, c := range cells {
-		for _, req := range engine.Requests(c) {
+		for _, req := range engine.BuildRequests(c) {
 			if !slices.Contains(out, req) && !b.Cached(req) {
 				out = append(out, req)
 			}
@@ -46,14 +46,14 @@ func missing(b *toolchain.Builder, cells []plan.Cell) []toolchain.Request {
 }
 
 // describeBuildWait lists the components and estimates the longest time needed to get them.
-func waitingFor(missing []toolchain.Request, processors int) string {
+func describeBuildWait(missing []toolchain.Request, processors int) string {
 	var names []string
 	var compiling time.Duration
 	for _, req := range missing {
 		c := toolchain.ByName(req.Component)
 		names = append(names, req.Component+" "+cmp.Or(req.Dir, req.Version, c.Default))
-		compiling += c.Takes
+		compiling += c.CompileTime
 	}
 	return fmt.Sprintf("%s: minutes where they are downloaded, up to about %s where they are compiled",
-		strings.Join(names, ", "), progress.RoundDuration(compiling/time.Duration(processors)))
+		strings.Join(names, ", "), progress.FormatDuration(compiling/time.Duration(processors)))
 }

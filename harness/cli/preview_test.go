@@ -11,7 +11,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-func TestFewCellsAreAnsweredWhileTheirComponentsAreGot(t *testing.T) {
+func TestPreviewPredictions(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		drill string
@@ -24,19 +24,19 @@ func TestFewCellsAreAnsweredWhileTheirComponentsAreGot(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			var out, said strings.Builder
-			a := &app{IO: IO{Out: &out, Err: &said, Clock: clock.RealClock{}}, quiet: c.quiet}
+			var out, printed strings.Builder
+			a := &app{IO: IO{Out: &out, Err: &printed, Clock: clock.RealClock{}}, quiet: c.quiet}
 			p, err := lookup.Plan(t.Context(), c.drill, plan.Overrides{})
 			if err != nil {
 				t.Fatal(err)
 			}
-			a.meanwhile(&toolchain.Builder{Cache: t.TempDir()}, a.newStatus(), p.Cells)
-			if out.String() != "" || len(c.want) == 0 && said.String() != "" {
-				t.Errorf("on standard output %q, beside it %q", out.String(), said.String())
+			a.previewPredictions(&toolchain.Builder{Cache: t.TempDir()}, a.newStatus(), p.Cells)
+			if out.String() != "" || len(c.want) == 0 && printed.String() != "" {
+				t.Errorf("on standard output %q, beside it %q", out.String(), printed.String())
 			}
 			for _, want := range c.want {
-				if !strings.Contains(said.String(), want) {
-					t.Errorf("no %q in\n%s", want, said.String())
+				if !strings.Contains(printed.String(), want) {
+					t.Errorf("no %q in\n%s", want, printed.String())
 				}
 			}
 		})

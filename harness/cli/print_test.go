@@ -19,7 +19,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
-func TestOfManyRunsOnlyThoseThatDidNotPassHaveTheirPathsPrinted(t *testing.T) {
+func TestLargeCampaignOmitsPathsOfPassingRuns(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()
 	reported := func(name string) engine.RunDir {
@@ -29,19 +29,19 @@ func TestOfManyRunsOnlyThoseThatDidNotPassHaveTheirPathsPrinted(t *testing.T) {
 		}
 		return dir
 	}
-	runs := []report.Run{{Verdict: judge.Verdict{Outcome: judge.Fail}}}
+	runs := []report.RunData{{Verdict: judge.Verdict{Outcome: judge.Fail}}}
 	dirs := []engine.RunDir{reported("bad")}
-	for range report.Few {
-		runs, dirs = append(runs, report.Run{Verdict: judge.Verdict{Outcome: judge.Pass}}), append(dirs, reported("good"))
+	for range report.MaxDetailedRuns {
+		runs, dirs = append(runs, report.RunData{Verdict: judge.Verdict{Outcome: judge.Pass}}), append(dirs, reported("good"))
 	}
 	for name, c := range map[string]struct {
 		runs      int
 		verbose   bool
 		good, all int
 	}{
-		"few":           {report.Few, false, report.Few - 1, 0},
+		"few":           {report.MaxDetailedRuns, false, report.MaxDetailedRuns - 1, 0},
 		"many":          {len(runs), false, 0, 1},
-		"many, verbose": {len(runs), true, report.Few, 1},
+		"many, verbose": {len(runs), true, report.MaxDetailedRuns, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -60,13 +60,13 @@ func TestOfManyRunsOnlyThoseThatDidNotPassHaveTheirPathsPrinted(t *testing.T) {
 	}
 }
 
-func TestRunsWithoutAVerdictAreNotForgotten(t *testing.T) {
+func TestRunsWithoutVerdictAreReported(t *testing.T) {
 	t.Parallel()
-	results := []suite.Result{{Err: errors.New("no cluster")}, {Outcome: &engine.Outcome{Dir: engine.RunDir(t.TempDir()), Run: report.Run{Verdict: judge.Verdict{Outcome: judge.Pass}}}}}
+	results := []suite.Result{{Err: errors.New("no cluster")}, {Outcome: &engine.RunResult{Dir: engine.RunDir(t.TempDir()), Run: report.RunData{Verdict: judge.Verdict{Outcome: judge.Pass}}}}}
 	for output, want := range map[string]string{"text": "\nNOT DONE  1 of 2 runs without a verdict; 1 run as predicted\n", "markdown": "> **NOT DONE**: 1 of 2 runs have no verdict\n"} {
 		var out strings.Builder
 		a := &app{IO: IO{Out: &out, Err: io.Discard}}
-		err := a.finish(results, output, "")
+		err := a.printResults(results, output, "")
 		if code, ok := errors.AsType[*exit.Error](err); !ok || code.Code != exit.Invalid {
 			t.Errorf("%s: %v", output, err)
 		}
@@ -80,13 +80,13 @@ func TestRunsThatWereNotBegunAreCounted(t *testing.T) {
 	t.Parallel()
 	aborted := &engine.AbortError{Cause: errors.New("interrupt signal received")}
 	results := []suite.Result{
-		{Cell: plan.Cell{Name: "a"}, Repetition: 2, Err: aborted, Outcome: &engine.Outcome{}}, // had already started
+		{Cell: plan.Cell{Name: "a"}, Repetition: 2, Err: aborted, Outcome: &engine.RunResult{}}, // had already started
 		{Cell: plan.Cell{Name: "b"}, Err: aborted}, {Cell: plan.Cell{Name: "c"}, Err: aborted},
 	}
-	var said strings.Builder
-	executor.PrintRunErrors(&said, results)
-	if want := "reckon: a, run 2: aborted: interrupt signal received\nreckon: 2 of 3 runs were not begun\n"; said.String() != want {
-		t.Errorf("%q, want %q", said.String(), want)
+	var printed strings.Builder
+	executor.PrintRunErrors(&printed, results)
+	if want := "reckon: a, run 2: aborted: interrupt signal received\nreckon: 2 of 3 runs were not begun\n"; printed.String() != want {
+		t.Errorf("%q, want %q", printed.String(), want)
 	}
 }
 

@@ -20,7 +20,7 @@ type rbacFlags struct{ subject, controllerNamespace string }
 func (f *rbacFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.subject, "subject", "",
 		"with -o role: bind the Roles to user:NAME, group:NAME or serviceaccount:NAMESPACE:NAME (default: a new ServiceAccount named reckon)")
-	before(cmd, func(cmd *cobra.Command) error {
+	addPreRunCheck(cmd, func(cmd *cobra.Command) error {
 		if f.subject != "" && cmd.Flag("output").Value.String() != roleOutput {
 			return fmt.Errorf("--subject requires -o %s", roleOutput)
 		}
@@ -33,7 +33,7 @@ func (f *rbacFlags) addControllerNamespace(cmd *cobra.Command) {
 		"with -o role: also allow reading the version of Argo Rollouts from its Deployment in this namespace")
 }
 
-func (a *app) printRBAC(f rbacFlags, rights []trust.Right) error {
+func (a *app) printRBAC(f rbacFlags, permissions []trust.Permission) error {
 	var subject *rbacv1.Subject
 	if f.subject != "" {
 		parsed, err := trust.ParseSubject(f.subject)
@@ -42,7 +42,7 @@ func (a *app) printRBAC(f rbacFlags, rights []trust.Right) error {
 		}
 		subject = &parsed
 	}
-	text, err := trust.RBAC(rights, subject)
+	text, err := trust.RBAC(permissions, subject)
 	fmt.Fprint(a.Out, text)
 	return err
 }

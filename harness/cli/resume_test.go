@@ -20,7 +20,7 @@ import (
 
 // completedCampaign creates a finished campaign of rollback-versions from the committed baselines.
 // It returns the results directory.
-func done(t *testing.T, change func(m *campaign.Manifest)) string {
+func completedCampaign(t *testing.T, change func(m *campaign.Manifest)) string {
 	t.Helper()
 	const drill = "rollback-versions"
 	d, err := drills.Find(drill)
@@ -32,15 +32,15 @@ func done(t *testing.T, change func(m *campaign.Manifest)) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := campaign.Manifest{Began: time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC), Reckon: "another", Drill: drill, Plan: p}
+	m := campaign.Manifest{StartTime: time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC), ReckonVersion: "another", Drill: drill, Plan: p}
 	if change != nil {
 		change(&m)
 	}
-	return finished(t, m)
+	return campaignFromBaselines(t, m)
 }
 
 // campaignFromBaselines saves a campaign and copies in the committed baseline run of each cell.
-func finished(t *testing.T, m campaign.Manifest) string {
+func campaignFromBaselines(t *testing.T, m campaign.Manifest) string {
 	t.Helper()
 	results := t.TempDir()
 	c, err := campaign.Begin(results, m, m.Plan.Cells)
@@ -50,13 +50,13 @@ func finished(t *testing.T, m campaign.Manifest) string {
 	c.Release()
 	for _, cell := range m.Plan.Cells {
 		of := engine.RunPlan{Campaign: c.ID, Repetition: 1, Cell: cell}
-		dir, err := engine.NewRunDir(results, of, m.Began)
+		dir, err := engine.NewRunDir(results, of, m.StartTime)
 		if err != nil {
 			t.Fatal(err)
 		}
 		_, name, _ := strings.Cut(filepath.Base(string(dir)), "-"+cell.Drill+"-")
 		for _, file := range []string{engine.RecordingFile, engine.VerdictFile} {
-			text, err := os.ReadFile(filepath.Join(committed, cell.Drill, name, file))
+			text, err := os.ReadFile(filepath.Join(defaultBaselines, cell.Drill, name, file))
 			if err := errors.Join(err, os.WriteFile(dir.File(file), text, 0o644)); err != nil {
 				t.Fatal(err)
 			}
@@ -65,9 +65,9 @@ func finished(t *testing.T, m campaign.Manifest) string {
 	return results
 }
 
-func TestACampaignOfWhichNothingIsLeftIsReportedAgain(t *testing.T) {
+func TestResumeCompletedCampaign(t *testing.T) {
 	t.Parallel()
-	results := done(t, nil)
+	results := completedCampaign(t, nil)
 	for _, name := range []string{"--resume", "--resume=latest", "--resume=20261130T120000Z-rollback-versions", "--resume rollback-versions"} {
 		args := append([]string{"run", "-o", "json", "--results", results}, strings.Fields(name)...)
 		code, stdout, stderr := inProcess(t, args...)
@@ -89,10 +89,10 @@ func TestACampaignOfWhichNothingIsLeftIsReportedAgain(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeResumedIsRefusedInOneLine(t *testing.T) {
+func TestResumeErrorsAreOneLine(t *testing.T) {
 	t.Parallel()
-	whole := done(t, nil)
-	held := done(t, nil)
+	whole := completedCampaign(t, nil)
+	held := completedCampaign(t, nil)
 	c, err := campaign.Resume(held, campaign.Latest)
 	if err != nil {
 		t.Fatal(err)
@@ -112,9 +112,9 @@ func TestWhatCannotBeResumedIsRefusedInOneLine(t *testing.T) {
 		"another parameter":          {whole, "--resume --set replicas=3", 2, "--resume and --set: what is run stands in the campaign"},
 		"another filter":             {whole, "--resume --label-filter x", 2, "--resume and --label-filter: what is run stands in the campaign"},
 		"a campaign under way":       {held, "--resume", 6, "the campaign 20261130T120000Z-rollback-versions is being run by process "},
-		"a drill that is gone":       {done(t, func(m *campaign.Manifest) { m.Drill = gone }), "--resume", 6, "the campaign 20261130T120000Z-rollback-versions cannot go on, begin another: reading the drill: open " + gone},
-		"a drill that has changed":   {done(t, func(m *campaign.Manifest) { m.Overrides.Repeat = 2 }), "--resume", 6, "the campaign 20261130T120000Z-rollback-versions cannot go on, begin another: cell rollback-window[argo-rollouts=v1.7.2,routing=services]: repetitions was 1 and is 2 (and 9 more)"},
-		"a verdict that has changed": {altered(t, done(t, nil)), "--resume", 6, "the campaign 20261130T120000Z-rollback-versions cannot go on, begin another: today's models give another verdict on "},
+		"a drill that is gone":       {completedCampaign(t, func(m *campaign.Manifest) { m.Drill = gone }), "--resume", 6, "the campaign 20261130T120000Z-rollback-versions cannot go on, begin another: reading the drill: open " + gone},
+		"a drill that has changed":   {completedCampaign(t, func(m *campaign.Manifest) { m.Overrides.Repeat = 2 }), "--resume", 6, "the campaign 20261130T120000Z-rollback-versions cannot go on, begin another: cell rollback-window[argo-rollouts=v1.7.2,routing=services]: repetitions was 1 and is 2 (and 9 more)"},
+		"a verdict that has changed": {withChangedVerdict(t, completedCampaign(t, nil)), "--resume", 6, "the campaign 20261130T120000Z-rollback-versions cannot go on, begin another: today's models give another verdict on "},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -127,7 +127,7 @@ func TestWhatCannotBeResumedIsRefusedInOneLine(t *testing.T) {
 }
 
 // withChangedVerdict changes one stored verdict, as if another model had produced it.
-func altered(t *testing.T, results string) string {
+func withChangedVerdict(t *testing.T, results string) string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(results, "runs", "*", engine.VerdictFile))
 	if err != nil || len(files) == 0 {
@@ -140,12 +140,12 @@ func altered(t *testing.T, results string) string {
 	return results
 }
 
-func TestCampaignsAreListedWithWhatIsLeft(t *testing.T) {
+func TestCampaignsListsRemainingRuns(t *testing.T) {
 	t.Parallel()
 	if code, stdout, _ := inProcess(t, "campaigns", "--results", "no/such"); code != exit.Pass || stdout != "no campaign has begun in no/such\n" {
 		t.Errorf("code %d, %s", code, stdout)
 	}
-	results := done(t, nil)
+	results := completedCampaign(t, nil)
 	list := func(want string) {
 		t.Helper()
 		code, stdout, stderr := inProcess(t, "campaigns", "--results", results)

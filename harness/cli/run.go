@@ -34,8 +34,8 @@ type runFlags struct {
 	resume       string
 	shard        string
 	keep, ginkgo bool
-	yours        yoursFlags
-	pods         podsFlags
+	cluster      contextFlags
+	pods         jobFlags
 	rbac         rbacFlags
 	allowDrift   bool
 }
@@ -61,7 +61,7 @@ tier jobs, and are filed here. -o role with -n prints the RBAC objects that this
 With --context a script is played on a Rollout of yours, as plan has shown it with the
 same flags: --plan takes the hash that it prints.
 
-` + exits(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted, exit.Refused, exit.Cleanup),
+` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted, exit.Refused, exit.Cleanup),
 		Example: examples("reckon run default", "reckon run my-drill.yaml --parallel 2 --junit junit.xml -o markdown",
 			"reckon run rollback-window --set replicas=3 --version argo-rollouts=v1.9.2", "reckon run --resume",
 			"reckon run nightly --on ci --image registry.example/reckon:1 --shards 12",
@@ -71,37 +71,37 @@ same flags: --plan takes the hash that it prints.
 			if cmd.Flags().Changed(resumeFlag) {
 				return cobra.MaximumNArgs(1)(cmd, args)
 			}
-			return drillArg(cmd, args)
+			return requireDrillArg(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("parallel") && f.Parallel < 1 {
 				return exit.UsageError(fmt.Errorf("--parallel: %d is no number of runs at a time, expected 1 to %d", f.Parallel, drills.MaxParallel))
 			}
 			if !cmd.Flags().Changed(resumeFlag) {
-				return a.runAnew(cmd, args[0], f)
+				return a.startRun(cmd, args[0], f)
 			}
-			name, err := resumed(cmd, args, f.resume, planned)
+			name, err := campaignToResume(cmd, args, f.resume, runPlanFlags)
 			if err != nil {
 				return exit.UsageError(err)
 			}
 			return a.resume(cmd.Context(), name, f)
 		},
 	}
-	overrideFlags(cmd, &f.Overrides)
-	f.yours.add(cmd)
+	addOverrideFlags(cmd, &f.Overrides)
+	f.cluster.add(cmd)
 	f.pods.add(cmd)
 	f.rbac.add(cmd)
-	allowDriftFlag(cmd, &f.allowDrift)
-	a.fromFlag(cmd)
-	resultsFlag(cmd, &f.results)
+	addAllowDriftFlag(cmd, &f.allowDrift)
+	a.addFromFlag(cmd)
+	addResultsFlag(cmd, &f.results)
 	cmd.Flags().StringVar(&f.label, "label-filter", "", "Ginkgo label filter over scenarios, providers and versions, e.g. 'rollback-window && argo-rollouts-v1.8.2'")
 	cmd.Flags().StringVar(&f.versions, "sem-ver-filter", "", "Ginkgo version filter, e.g. argo-rollouts=1.8.2")
 	cmd.Flags().StringVar(&f.junit, "junit", "", "write Ginkgo's JUnit report of all cells to this file")
 	cmd.Flags().StringVar(&f.planHash, "plan", "", "run only if the plan has this hash")
 	cmd.Flags().StringVar(&f.shard, "shard", "", "run one part of the cells, such as 2/8; reckon merge makes one campaign of all parts")
-	outputs(cmd, &f.output, "text", "json", "markdown", roleOutput)
-	parallelFlag(cmd, &f.Parallel)
-	resumable(cmd, &f.resume)
+	addOutputFlag(cmd, &f.output, "text", "json", "markdown", roleOutput)
+	addParallelFlag(cmd, &f.Parallel)
+	addResumeFlag(cmd, &f.resume)
 	completeBy(cmd, resumeFlag, completeCampaigns(&f.results, cobra.ShellCompDirectiveNoFileComp))
 	cmd.Flags().BoolVar(&f.keep, "keep", false, "leave each cluster up after its run until Ctrl-C; with --on, leave the Job")
 	cmd.Flags().BoolVar(&f.ginkgo, "ginkgo", false, "show Ginkgo's own output on standard error")
@@ -109,24 +109,24 @@ same flags: --plan takes the hash that it prints.
 }
 
 // startRun starts a drill locally, in a Job (--on) or on an existing cluster (--context).
-func (a *app) runAnew(cmd *cobra.Command, drill string, f *runFlags) error {
+func (a *app) startRun(cmd *cobra.Command, drill string, f *runFlags) error {
 	if f.output == roleOutput {
 		if f.pods.Namespace == "" {
 			return exit.UsageError(errors.New("-o role prints the rights of --on in a --namespace, which is missing; those of --context prints `reckon plan`"))
 		}
-		return a.printRBAC(f.rbac, job.Rights(f.pods.Namespace))
+		return a.printRBAC(f.rbac, job.RequiredPermissions(f.pods.Namespace))
 	}
 	if err := f.pods.check(cmd.Flags().Changed); err != nil {
 		return exit.UsageError(err)
 	}
-	if f.yours.context != "" {
-		return a.runStaged(cmd.Context(), drill, f.yours, f)
+	if f.cluster.context != "" {
+		return a.runLiveDrill(cmd.Context(), drill, f.cluster, f)
 	}
 	return a.run(cmd.Context(), drill, f)
 }
 
 // addOverrideFlags registers the flags that override a drill's parameters, versions and provider.
-func overrideFlags(cmd *cobra.Command, o *plan.Overrides) {
+func addOverrideFlags(cmd *cobra.Command, o *plan.Overrides) {
 	cmd.Flags().StringArrayVar(&o.Set, "set", nil, "set a parameter, PARAMETER=YAML")
 	cmd.Flags().StringVar(&o.Rollout, "rollout", "", "ask about a Rollout of your own: its manifest, - for standard input, or FILE#NAMESPACE/NAME; with --context NAMESPACE/NAME")
 	cmd.Flags().StringVar(&o.Deployment, "deployment", "", "ask about a Deployment of your own, likewise")
@@ -140,7 +140,7 @@ func overrideFlags(cmd *cobra.Command, o *plan.Overrides) {
 	completeBy(cmd, "version", completeVersion)
 	complete(cmd, "kubernetes", toolchain.ByName(scenario.Kubernetes).Known)
 	complete(cmd, "provider", cluster.Providers())
-	before(cmd, func(cmd *cobra.Command) error {
+	addPreRunCheck(cmd, func(cmd *cobra.Command) error {
 		if cmd.Flags().Changed("repeat") && o.Repeat < 1 {
 			return fmt.Errorf("--repeat: %d is no number of repetitions, expected at least 1", o.Repeat)
 		}
@@ -169,12 +169,12 @@ func (a *app) run(ctx context.Context, arg string, f *runFlags) error {
 	if f.planHash != "" && f.planHash != p.Hash() {
 		return &exit.Error{Code: exit.Refused, Err: fmt.Errorf("the plan has the hash %s, not %s: look at `reckon plan %s` again", p.Hash(), f.planHash, arg)}
 	}
-	w, err := a.newWork(f)
+	w, err := a.newExecutor(f)
 	if err != nil {
 		return exit.UsageError(err)
 	}
 	err = w.Run(ctx, campaign.Manifest{Drill: arg, Overrides: f.Overrides, Plan: p})
-	if errors.Is(err, suite.ErrNothing) {
+	if errors.Is(err, suite.ErrNoCellSelected) {
 		return exit.UsageError(fmt.Errorf("%w: the filters %q and %q left none of %d", err, f.label, f.versions, len(p.Cells)))
 	}
 	return err
@@ -193,7 +193,7 @@ func Suite(p *plan.Plan, results string, streams IO) (*suite.Suite, error) {
 
 // printResults prints the verdicts and returns an error with the worst exit code of the results and
 // of codes. page is the path of the campaign's HTML page.
-func (a *app) finish(results []suite.Result, output, page string, codes ...int) error {
+func (a *app) printResults(results []suite.Result, output, page string, codes ...int) error {
 	for _, r := range results {
 		codes = append(codes, exit.ForResult(r)...)
 	}
@@ -209,7 +209,7 @@ func (a *app) finish(results []suite.Result, output, page string, codes ...int) 
 	if output == "text" {
 		a.printPaths(runs, dirs, page)
 	}
-	if err := a.lastLine(runs, missing, output); err != nil {
+	if err := a.printSummary(runs, missing, output); err != nil {
 		return err
 	}
 	if code == exit.Pass {
@@ -220,8 +220,8 @@ func (a *app) finish(results []suite.Result, output, page string, codes ...int) 
 
 // printPaths prints the paths of the reports. For a large campaign it prints only those of runs
 // that did not pass, followed by the campaign's page.
-func (a *app) printPaths(runs []report.Run, dirs []engine.RunDir, page string) {
-	many := len(runs) > report.Few
+func (a *app) printPaths(runs []report.RunData, dirs []engine.RunDir, page string) {
+	many := len(runs) > report.MaxDetailedRuns
 	fmt.Fprintln(a.Out)
 	for i, dir := range dirs {
 		if !many || a.verbose || runs[i].Verdict.Outcome != judge.Pass {
@@ -237,14 +237,14 @@ func (a *app) printPaths(runs []report.Run, dirs []engine.RunDir, page string) {
 }
 
 // printSummary prints the summary line that ends text output.
-func (a *app) lastLine(runs []report.Run, missing int, output string) error {
+func (a *app) printSummary(runs []report.RunData, missing int, output string) error {
 	if output != "text" {
 		return nil
 	}
-	return report.LastLine(a.Out, verdictsOf(runs), missing, a.textOptions())
+	return report.PrintTotals(a.Out, verdictsOf(runs), missing, a.textOptions())
 }
 
-func verdictsOf(runs []report.Run) []judge.Verdict {
+func verdictsOf(runs []report.RunData) []judge.Verdict {
 	out := make([]judge.Verdict, len(runs))
 	for i, r := range runs {
 		out[i] = r.Verdict
@@ -252,7 +252,7 @@ func verdictsOf(runs []report.Run) []judge.Verdict {
 	return out
 }
 
-func (a *app) print(runs []report.Run, output string, code int) error {
+func (a *app) print(runs []report.RunData, output string, code int) error {
 	switch output {
 	case "json":
 		return report.JSONRuns(a.Out, verdictsOf(runs), code)

@@ -44,8 +44,8 @@ func TestInterruptLeavesNothing(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			c.tier.Need(t)
-			p := newPlace(t)
+			c.tier.SkipUnlessEnabled(t)
+			p := newSandbox(t)
 			args := slices.Clone(c.args)
 			for i := range args {
 				if args[i] == "EMPTY" {
@@ -55,7 +55,7 @@ func TestInterruptLeavesNothing(t *testing.T) {
 			if c.at != ": removing the cluster" { // keep the run from finishing before a slow machine delivers the signal
 				args = append(args, "--set", "quiet=10m")
 			}
-			cmd := p.run(small(args...)...)
+			cmd := p.run(shortRunArgs(args...)...)
 			cmd.await(c.at)
 			ports := p.ports()
 			if c.signals == nil {
@@ -64,30 +64,30 @@ func TestInterruptLeavesNothing(t *testing.T) {
 			for _, s := range c.signals {
 				cmd.signal(s)
 			}
-			cmd.exits(5)
-			p.nothingLeft(ports)
+			cmd.expectExit(5)
+			p.expectNoLeaks(ports)
 		})
 	}
 }
 
 // The run must finish even if the reader of standard error closes the pipe.
-func TestProgressThatNobodyReads(t *testing.T) {
-	tier.Long.Need(t)
+func TestRunSurvivesClosedStderr(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
-	p := newPlace(t)
-	cmd := p.run(small("--set", "replicas=0", "--set", "minPodsPerReplicaSet=0")...)
+	p := newSandbox(t)
+	cmd := p.run(shortRunArgs("--set", "replicas=0", "--set", "minPodsPerReplicaSet=0")...)
 	cmd.await(": starting a cluster")
 	if err := cmd.pipe.Close(); err != nil {
 		t.Fatal(err)
 	}
-	cmd.exits(0)
+	cmd.expectExit(0)
 	wantVerdict(t, p.runDirs()[0], judge.Pass)
-	p.nothingLeft(nil)
+	p.expectNoLeaks(nil)
 }
 
 // When reckon is killed, its child processes die too. `reckon clean` removes the directory.
 func TestKillIsCleanedUp(t *testing.T) {
-	tier.Long.Need(t)
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	for _, c := range []struct {
 		name string
@@ -101,14 +101,14 @@ func TestKillIsCleanedUp(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			p := newPlace(t)
-			cmd := p.run(small("--set", "quiet=10m")...)
+			p := newSandbox(t)
+			cmd := p.run(shortRunArgs("--set", "quiet=10m")...)
 			c.at(cmd)
 			ports := p.ports()
 			if err := cmd.cmd.Process.Kill(); err != nil {
 				t.Fatal(err)
 			}
-			cmd.exits(-1)
+			cmd.expectExit(-1)
 			await.Until(t, "no process is left", func() bool { return len(p.processes()) == 0 })
 			dir := p.runDirs()[0]
 			if _, err := os.Stat(filepath.Join(dir, "verdict.json")); err == nil {
@@ -116,20 +116,20 @@ func TestKillIsCleanedUp(t *testing.T) {
 			}
 
 			first := p.start("clean")
-			first.exits(0)
+			first.expectExit(0)
 			if !strings.Contains(first.stdout.String(), "removed directory of cluster") {
 				t.Errorf("clean: %q", first.stdout.String())
 			}
-			p.nothingLeft(ports)
+			p.expectNoLeaks(ports)
 			second := p.start("clean")
-			second.exits(0)
+			second.expectExit(0)
 			if second.stdout.String() != "nothing to remove\n" {
 				t.Errorf("second clean: %q", second.stdout.String())
 			}
 			again := p.start("judge", dir)
-			again.exits(4)
-			if !strings.Contains(again.errors(), "refused") {
-				t.Errorf("a killed run is judged: %s%s", again.stdout.String(), again.errors())
+			again.expectExit(4)
+			if !strings.Contains(again.stderrText(), "refused") {
+				t.Errorf("a killed run is judged: %s%s", again.stdout.String(), again.stderrText())
 			}
 		})
 	}
@@ -138,8 +138,8 @@ func TestKillIsCleanedUp(t *testing.T) {
 // If the controller is killed, the run must be invalid and never pass.
 func TestKilledControllerIsInvalid(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	cmd := p.run(small("--set", "quiet=10m")...)
+	p := newSandbox(t)
+	cmd := p.run(shortRunArgs("--set", "quiet=10m")...)
 	cmd.await(": pods become ready")
 	for _, stray := range p.processes() {
 		if stray.Mark.Name == "argo-rollouts" {
@@ -148,7 +148,7 @@ func TestKilledControllerIsInvalid(t *testing.T) {
 			}
 		}
 	}
-	cmd.exits(4)
+	cmd.expectExit(4)
 	v := wantVerdict(t, p.runDirs()[0], judge.Invalid)
 	for _, want := range []string{"argo-rollouts", "signal: killed", "its log logs/argo-rollouts.log ends", `"level":"info"`} {
 		if !strings.Contains(strings.Join(v.Reasons, "\n"), want) {
@@ -158,14 +158,14 @@ func TestKilledControllerIsInvalid(t *testing.T) {
 	if !strings.Contains(cmd.stdout.String(), "INVALID") || strings.Contains(cmd.stdout.String(), "AS PREDICTED") {
 		t.Errorf("standard output:\n%s", cmd.stdout.String())
 	}
-	p.nothingLeft(nil)
+	p.expectNoLeaks(nil)
 }
 
 // A full disk makes the run invalid and is reported as the cause.
 func TestFullDiskIsInvalid(t *testing.T) {
-	tier.Long.Need(t)
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
-	p := newPlace(t)
+	p := newSandbox(t)
 	if err := syscall.Mount("tmpfs", p.results, "tmpfs", 0, "size=24k"); err != nil {
 		t.Skipf("a small file system cannot be mounted here: %v", err)
 	}
@@ -174,33 +174,35 @@ func TestFullDiskIsInvalid(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	cmd := p.run(small()...)
-	cmd.exits(4)
-	all := cmd.stdout.String() + cmd.errors()
+	cmd := p.run(shortRunArgs()...)
+	cmd.expectExit(4)
+	all := cmd.stdout.String() + cmd.stderrText()
 	for _, want := range []string{"no space left on device", filepath.Join(p.results, "runs"), "INVALID"} {
 		if !strings.Contains(all, want) {
 			t.Errorf("no %q in\n%s", want, all)
 		}
 	}
-	p.nothingLeft(nil)
+	p.expectNoLeaks(nil)
 }
 
 // Two concurrent commands share only the results directory.
 func TestTwoCommandsSideBySide(t *testing.T) {
-	tier.Long.Need(t)
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
-	p := newPlace(t)
-	a, b := p.run(small()...), p.run(small()...)
+	p := newSandbox(t)
+	a, b := p.run(shortRunArgs()...), p.run(shortRunArgs()...)
 	a.await(": upgrade to v2")
 	b.await(": upgrade to v2")
 	t.Run("listens on loopback only", func(t *testing.T) { wantLoopback(t, p) })
-	t.Run("etcd wants a certificate", func(t *testing.T) { wantRefusal(t, fmt.Sprintf("https://127.0.0.1:%d/version", p.ports()["etcd"])) })
+	t.Run("etcd wants a certificate", func(t *testing.T) {
+		expectUnauthorized(t, fmt.Sprintf("https://127.0.0.1:%d/version", p.ports()["etcd"]))
+	})
 	t.Run("the API server wants one too", func(t *testing.T) {
-		wantRefusal(t, fmt.Sprintf("https://127.0.0.1:%d/api/v1/namespaces", p.ports()["kube-apiserver"]))
+		expectUnauthorized(t, fmt.Sprintf("https://127.0.0.1:%d/api/v1/namespaces", p.ports()["kube-apiserver"]))
 	})
 	t.Run("files are private", func(t *testing.T) { wantPrivate(t, p) })
-	a.exits(0)
-	b.exits(0)
+	a.expectExit(0)
+	b.expectExit(0)
 	dirs := p.runDirs()
 	if len(dirs) != 2 {
 		t.Errorf("run directories: %v", dirs)
@@ -212,7 +214,7 @@ func TestTwoCommandsSideBySide(t *testing.T) {
 	if err != nil || !slices.ContainsFunc(dirs, func(d string) bool { return filepath.Base(d) == filepath.Base(latest) }) {
 		t.Errorf("latest: %q, %v", latest, err)
 	}
-	p.nothingLeft(nil)
+	p.expectNoLeaks(nil)
 }
 
 func wantVerdict(t *testing.T, dir string, want judge.Outcome) judge.Verdict {
@@ -234,7 +236,7 @@ var listening = regexp.MustCompile(`(?m)^ *\d+: ([0-9A-F]+):[0-9A-F]{4} [0-9A-F]
 // loopbacks are 127.0.0.1, ::1 and the IPv4-mapped 127.0.0.1, in the format of /proc/net/tcp.
 var loopbacks = []string{"0100007F", "00000000000000000000000001000000", "0000000000000000FFFF00000100007F"}
 
-func wantLoopback(t *testing.T, p *place) {
+func wantLoopback(t *testing.T, p *sandbox) {
 	addresses := map[string]string{}
 	for _, table := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
 		raw, err := os.ReadFile(table)
@@ -268,7 +270,7 @@ func wantLoopback(t *testing.T, p *place) {
 }
 
 // expectUnauthorized checks that a request without a client certificate is rejected.
-func wantRefusal(t *testing.T, url string) {
+func expectUnauthorized(t *testing.T, url string) {
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}}
 	req, err := http.NewRequestWithContext(context.Background(), http.MethodGet, url, nil)
 	if err != nil {
@@ -284,7 +286,7 @@ func wantRefusal(t *testing.T, url string) {
 	}
 }
 
-func wantPrivate(t *testing.T, p *place) {
+func wantPrivate(t *testing.T, p *sandbox) {
 	files, err := filepath.Glob(filepath.Join(p.clusters, "*", "*kubeconfig*"))
 	if err != nil || len(files) < 2 {
 		t.Fatalf("kubeconfigs: %v, %v", files, err)
@@ -298,7 +300,7 @@ func wantPrivate(t *testing.T, p *place) {
 }
 
 // quickDrill writes a drill file with four short cells.
-func drill(t *testing.T) string {
+func quickDrill(t *testing.T) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "drill.yaml")
 	text := `apiVersion: reckon/v1
@@ -318,11 +320,11 @@ spec:
 }
 
 func TestFilterOfVersions(t *testing.T) {
-	tier.Long.Need(t)
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
-	p := newPlace(t)
-	cmd := p.run(drill(t), "--sem-ver-filter", "argo-rollouts=1.8.2", "--parallel", "2", "-o", "json")
-	cmd.exits(0)
+	p := newSandbox(t)
+	cmd := p.run(quickDrill(t), "--sem-ver-filter", "argo-rollouts=1.8.2", "--parallel", "2", "-o", "json")
+	cmd.expectExit(0)
 	var out struct {
 		ExitCode *int            `json:"exitCode"`
 		Runs     []judge.Verdict `json:"runs"`
@@ -339,7 +341,7 @@ func TestFilterOfVersions(t *testing.T) {
 			t.Errorf("%s: %s: %v", v.Cell, v.Outcome, v.Reasons)
 		}
 	}
-	p.nothingLeft(nil)
+	p.expectNoLeaks(nil)
 }
 
 func TestFilterThatLeavesNothing(t *testing.T) {
@@ -350,30 +352,30 @@ func TestFilterThatLeavesNothing(t *testing.T) {
 	} {
 		t.Run(filter[0], func(t *testing.T) {
 			t.Parallel()
-			p := newPlace(t)
-			cmd := p.run(append([]string{drill(t)}, filter...)...)
-			cmd.exits(2)
-			if !strings.Contains(cmd.errors(), filter[1]) || cmd.stdout.Len() > 0 {
-				t.Errorf("stdout %q, stderr %q", cmd.stdout.String(), cmd.errors())
+			p := newSandbox(t)
+			cmd := p.run(append([]string{quickDrill(t)}, filter...)...)
+			cmd.expectExit(2)
+			if !strings.Contains(cmd.stderrText(), filter[1]) || cmd.stdout.Len() > 0 {
+				t.Errorf("stdout %q, stderr %q", cmd.stdout.String(), cmd.stderrText())
 			}
-			p.nothingLeft(nil)
+			p.expectNoLeaks(nil)
 		})
 	}
 }
 
 func TestRepetitions(t *testing.T) {
-	tier.Long.Need(t)
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
-	p := newPlace(t)
+	p := newSandbox(t)
 	junit := filepath.Join(t.TempDir(), "junit.xml")
-	cmd := p.run(small("--repeat", "2", "--parallel", "2", "--ginkgo", "--junit", junit)...)
-	cmd.exits(0)
+	cmd := p.run(shortRunArgs("--repeat", "2", "--parallel", "2", "--ginkgo", "--junit", junit)...)
+	cmd.expectExit(0)
 	first, second := strings.Index(cmd.stdout.String(), "repetition 1"), strings.Index(cmd.stdout.String(), "repetition 2")
 	if first < 0 || second < first {
 		t.Errorf("standard output has not both verdicts in order:\n%s", cmd.stdout.String())
 	}
-	if strings.Contains(cmd.stdout.String(), "Ginkgo") || !strings.Contains(cmd.errors(), "1/1 specs") {
-		t.Errorf("Ginkgo's own output belongs on standard error:\n%s\n%s", cmd.stdout.String(), cmd.errors())
+	if strings.Contains(cmd.stdout.String(), "Ginkgo") || !strings.Contains(cmd.stderrText(), "1/1 specs") {
+		t.Errorf("Ginkgo's own output belongs on standard error:\n%s\n%s", cmd.stdout.String(), cmd.stderrText())
 	}
 	var repetitions []int
 	for _, dir := range p.runDirs() {
@@ -385,12 +387,12 @@ func TestRepetitions(t *testing.T) {
 	if raw, err := os.ReadFile(junit); err != nil || !strings.Contains(string(raw), `failures="0"`) {
 		t.Errorf("junit: %v\n%s", err, raw)
 	}
-	p.nothingLeft(nil)
+	p.expectNoLeaks(nil)
 }
 
 // An interrupted or killed campaign resumes where it stopped. Passed runs are not repeated, and the
 // final report covers all runs.
-func TestAnInterruptedCampaignGoesOn(t *testing.T) {
+func TestInterruptedCampaignResumes(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		signal syscall.Signal
@@ -402,23 +404,23 @@ func TestAnInterruptedCampaignGoesOn(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c.tier.Need(t)
-			p := newPlace(t)
+			c.tier.SkipUnlessEnabled(t)
+			p := newSandbox(t)
 			// the filter avoids building a second release
-			first := p.run(drill(t), "--sem-ver-filter", "argo-rollouts=1.8.2", "--repeat", "2")
+			first := p.run(quickDrill(t), "--sem-ver-filter", "argo-rollouts=1.8.2", "--repeat", "2")
 			first.await("2 of 4  AS PREDICTED")
 			first.await(": deploy v1")
 			first.signal(c.signal)
-			first.exits(c.code)
+			first.expectExit(c.code)
 			await.Until(t, "no process is left", func() bool { return len(p.processes()) == 0 })
-			p.start("clean").exits(0)
+			p.start("clean").expectExit(0)
 			before := p.runDirs()
 
 			rest := p.run("--resume")
-			rest.exits(0)
+			rest.expectExit(0)
 			for _, want := range []string{"2 of 4 runs are done", "again: ", "it was interrupted", "4 of 4  AS PREDICTED"} {
-				if !strings.Contains(rest.errors(), want) {
-					t.Errorf("no %q in\n%s", want, rest.errors())
+				if !strings.Contains(rest.stderrText(), want) {
+					t.Errorf("no %q in\n%s", want, rest.stderrText())
 				}
 			}
 			if got := rest.stdout.String(); !strings.Contains(got, "4 runs as predicted, all safe") {
@@ -427,27 +429,27 @@ func TestAnInterruptedCampaignGoesOn(t *testing.T) {
 			if n := len(p.runDirs()) - len(before); n != 2 {
 				t.Errorf("%d runs in the place of the 2 that were left", n)
 			}
-			p.nothingLeft(nil)
+			p.expectNoLeaks(nil)
 		})
 	}
 }
 
 // If two commands resume the same campaign concurrently, the second is refused.
-func TestACampaignIsResumedByOne(t *testing.T) {
-	tier.Wide.Need(t)
+func TestConcurrentResumeIsRefused(t *testing.T) {
+	tier.Wide.SkipUnlessEnabled(t)
 	t.Parallel()
-	p := newPlace(t)
-	cmd := p.run(small()...)
+	p := newSandbox(t)
+	cmd := p.run(shortRunArgs()...)
 	cmd.await(": deploy v1")
 	cmd.signal(syscall.SIGINT)
-	cmd.exits(5)
+	cmd.expectExit(5)
 	a := p.run("--resume")
 	a.await(": starting a cluster")
 	b := p.run("--resume")
-	b.exits(6)
-	if want := fmt.Sprintf("is being run by process %d", a.cmd.Process.Pid); !strings.Contains(b.errors(), want) || strings.Count(b.errors(), "\n") != 1 {
-		t.Errorf("the second says %q, want %q", b.errors(), want)
+	b.expectExit(6)
+	if want := fmt.Sprintf("is being run by process %d", a.cmd.Process.Pid); !strings.Contains(b.stderrText(), want) || strings.Count(b.stderrText(), "\n") != 1 {
+		t.Errorf("the second says %q, want %q", b.stderrText(), want)
 	}
-	a.exits(0)
-	p.nothingLeft(nil)
+	a.expectExit(0)
+	p.expectNoLeaks(nil)
 }

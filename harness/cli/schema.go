@@ -16,7 +16,7 @@ func newSchema(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return encode(a.Out, schema)
+			return encodeJSON(a.Out, schema)
 		},
 	}
 }

@@ -21,10 +21,10 @@ import (
 )
 
 // maxMoves limits --moves. Each additional move multiplies the number of scripts by four to five.
-const mostMoves = 20
+const maxMoves = 20
 
 // searchMemoryLimit is the Go runtime's soft memory limit during a search, in bytes.
-const searchMemory = 800 << 20
+const searchMemoryLimit = 800 << 20
 
 type searchFlags struct {
 	search.Options
@@ -43,13 +43,13 @@ does the opposite of its name. Nothing can be left out of them. With --from and
 --to they are those that end otherwise on the new release, or go wrong there only.
 What is not found takes more moves than that, by the model.
 
-The moves of a Rollout: ` + rolloutsearch.Vocabulary + `.
+The moves of a Rollout: ` + rolloutsearch.MovesDescription + `.
 
-Of a Deployment: ` + scripted.Vocabulary + `.
+Of a Deployment: ` + scripted.SearchMovesHelp + `.
 
 With --confirm each script that is told is played on the real controller.
 
-` + exits(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted, exit.Cleanup),
+` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted, exit.Cleanup),
 		Example: examples("reckon search --rollout checkout.yaml", "reckon search --rollout checkout.yaml --from v1.8.3 --to v1.9.2 --confirm",
 			"reckon search --rollout checkout.yaml --guard stuck --moves 6 --drill found.yaml", "reckon search --statefulset db.yaml --from v1.34.3 --to v1.35.0"),
 		Args: cobra.NoArgs,
@@ -66,9 +66,9 @@ With --confirm each script that is told is played on the real controller.
 	cmd.Flags().StringVar(&f.From, "from", "", "release that --to is compared with")
 	cmd.Flags().StringVar(&f.To, "to", "", "later release of the controller")
 	cmd.Flags().BoolVar(&f.confirm, "confirm", false, "play what is told on the real controller")
-	resultsFlag(cmd, &f.results)
+	addResultsFlag(cmd, &f.results)
 	cmd.Flags().StringVar(&f.DrillFile, "drill", "", "write what is told to this drill file, which reckon run and reckon gate take")
-	outputs(cmd, &f.output, "text", "json")
+	addOutputFlag(cmd, &f.output, "text", "json")
 	completeBy(cmd, "version", completeVersion)
 	guards := search.RolloutGuards()
 	for _, name := range search.WorkloadGuards() {
@@ -83,7 +83,7 @@ With --confirm each script that is told is played on the real controller.
 	cmd.MarkFlagsRequiredTogether("from", "to")
 	cmd.MarkFlagsMutuallyExclusive("from", "version")
 	cmd.MarkFlagsMutuallyExclusive("rollout", "deployment", "statefulset")
-	before(cmd, func(cmd *cobra.Command) error { return cmp.Or(f.check(cmd), f.CheckDrillFile()) })
+	addPreRunCheck(cmd, func(cmd *cobra.Command) error { return cmp.Or(f.check(cmd), f.CheckDrillFile()) })
 	return cmd
 }
 
@@ -94,8 +94,8 @@ func (f *searchFlags) check(cmd *cobra.Command) error {
 		}
 	}
 	switch {
-	case f.MaxMoves < 1 || f.MaxMoves > mostMoves:
-		return fmt.Errorf("--moves: %d is no number of moves, expected 1 to %d", f.MaxMoves, mostMoves)
+	case f.MaxMoves < 1 || f.MaxMoves > maxMoves:
+		return fmt.Errorf("--moves: %d is no number of moves, expected 1 to %d", f.MaxMoves, maxMoves)
 	case f.MaxFaults < 0:
 		return fmt.Errorf("--most: %d is no number of scripts, expected 1 or more, or 0 for all", f.MaxFaults)
 	case slices.ContainsFunc(f.Versions, func(v string) bool { return strings.HasPrefix(v, "kube-controller-manager=") }):
@@ -119,13 +119,13 @@ func (a *app) search(ctx context.Context, f *searchFlags) error {
 	if err != nil {
 		return err
 	}
-	defer debug.SetMemoryLimit(debug.SetMemoryLimit(searchMemory))
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(searchMemoryLimit))
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	out := s.Run(ctx)
 	codes := []int{exit.Pass}
 	if len(out.Faults) > 0 {
 		codes = append(codes, exit.Fail)
-	} else if len(out.Unread) > 0 || out.Crowded {
+	} else if len(out.Unmodeled) > 0 || out.HitMemoryLimit {
 		codes = append(codes, exit.Inconclusive)
 	}
 	if ctx.Err() != nil {
@@ -139,7 +139,7 @@ func (a *app) search(ctx context.Context, f *searchFlags) error {
 	}
 	out.ExitCode = exit.Worst(codes)
 	if f.output == "json" {
-		err = encode(a.Out, out)
+		err = encodeJSON(a.Out, out)
 	} else {
 		err = s.Print(a.page(), out)
 	}

@@ -12,13 +12,13 @@ import (
 )
 
 // stuckAbortArgs returns the search arguments for a Rollout whose abort gets stuck from v1.9 on.
-func sticky(more ...string) []string {
+func stuckAbortArgs(more ...string) []string {
 	return append([]string{"search", "--set", "dynamicStableScale=true", "--set", "steps=[20, 50, 80, pause forever]"}, more...)
 }
 
-func TestASearchTellsWhatItFound(t *testing.T) {
+func TestSearchPrintsFaults(t *testing.T) {
 	t.Parallel()
-	code, stdout, stderr := inProcess(t, sticky("--version", "argo-rollouts=v1.9.2", "--guard", "stuck", "--moves", "2")...)
+	code, stdout, stderr := inProcess(t, stuckAbortArgs("--version", "argo-rollouts=v1.9.2", "--guard", "stuck", "--moves", "2")...)
 	if code != exit.Fail || stderr != "" {
 		t.Fatalf("code %d, %s", code, stderr)
 	}
@@ -35,15 +35,15 @@ func TestASearchTellsWhatItFound(t *testing.T) {
 	}
 }
 
-func TestASearchThatFindsNothingSaysHowFarItWent(t *testing.T) {
+func TestSearchWithoutFaultsPrintsDepth(t *testing.T) {
 	t.Parallel()
-	code, stdout, _ := inProcess(t, sticky("--version", "argo-rollouts=v1.8.3", "--guard", "stuck", "--moves", "2")...)
+	code, stdout, _ := inProcess(t, stuckAbortArgs("--version", "argo-rollouts=v1.8.3", "--guard", "stuck", "--moves", "2")...)
 	if code != exit.Pass || !strings.Contains(stdout, "None: stuck. Played on the model: all scripts of up to 2 moves, which lead to ") {
 		t.Errorf("code %d: %s", code, stdout)
 	}
 }
 
-func TestNothingFoundOnAnUnreadReleaseIsNoProof(t *testing.T) {
+func TestSearchOnUnmodeledReleaseIsInconclusive(t *testing.T) {
 	t.Parallel()
 	code, stdout, _ := inProcess(t, "search", "--deployment", "../../manifests/examples/web.yaml", "--version", "kubernetes=v1.99.0")
 	if code != exit.Inconclusive || !strings.Contains(stdout, "The model has not read v1.99.0") {
@@ -52,7 +52,7 @@ func TestNothingFoundOnAnUnreadReleaseIsNoProof(t *testing.T) {
 }
 
 // The drill file that a search writes must reproduce the faults from any directory.
-func TestADrillOfWhatWasFoundPlaysIt(t *testing.T) {
+func TestSearchDrillReproducesFaults(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "found.yaml")
 	code, _, stderr := inProcess(t, "search", "--rollout", "../../manifests/examples/checkout.yaml", "--set", "rollbackWindow=3", "--from", "v1.8.3", "--to", "v1.9.2",
@@ -94,7 +94,7 @@ func TestADrillOfWhatWasFoundPlaysIt(t *testing.T) {
 	}
 }
 
-func TestASearchRefusesWhatItCannotUse(t *testing.T) {
+func TestSearchRejectsInvalidFlags(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ args, want string }{
 		{"--moves 0", "--moves: 0 is no number of moves, expected 1 to 20"},

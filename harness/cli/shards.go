@@ -11,7 +11,7 @@ import (
 )
 
 // shardSummary is one shard in the output of `reckon plan --shards`.
-type dealtShard struct {
+type shardSummary struct {
 	Shard       plan.Shard `json:"shard"`
 	Cells       []string   `json:"cells"`
 	ExpectedSec float64    `json:"expectedSeconds"`
@@ -19,15 +19,15 @@ type dealtShard struct {
 
 // printShardPlan prints how the cells are distributed over the shards, or the job matrix for a CI
 // system.
-func (a *app) tellShards(p *plan.Plan, shards int, output string) error {
-	dealt, err := plan.Deal(p.Cells, shards)
+func (a *app) printShardPlan(p *plan.Plan, shards int, output string) error {
+	dealt, err := plan.SplitIntoShards(p.Cells, shards)
 	if err != nil {
 		return exit.UsageError(fmt.Errorf("--shards: %w", err))
 	}
 	var names []string
-	var out []dealtShard
+	var out []shardSummary
 	for i, cells := range dealt {
-		d := dealtShard{Shard: plan.Shard{Number: i + 1, Of: shards}, ExpectedSec: (&plan.Plan{Parallel: p.Parallel, Cells: cells}).Expected().Seconds()}
+		d := shardSummary{Shard: plan.Shard{Number: i + 1, Total: shards}, ExpectedSec: (&plan.Plan{Parallel: p.Parallel, Cells: cells}).ExpectedDuration().Seconds()}
 		for _, c := range cells {
 			d.Cells = append(d.Cells, c.Name)
 		}
@@ -35,7 +35,7 @@ func (a *app) tellShards(p *plan.Plan, shards int, output string) error {
 	}
 	switch list := strings.Join(names, ", "); output {
 	case "json":
-		return encode(a.Out, out)
+		return encodeJSON(a.Out, out)
 	case "github": // JSON for fromJSON(); it is also valid YAML
 		_, err = fmt.Fprintf(a.Out, "{\"shard\": [%s]}\n", list)
 	case "gitlab":
@@ -46,20 +46,20 @@ func (a *app) tellShards(p *plan.Plan, shards int, output string) error {
 	return err
 }
 
-func (a *app) printShards(p *plan.Plan, shards []dealtShard) error {
+func (a *app) printShards(p *plan.Plan, shards []shardSummary) error {
 	page := a.page()
 	longest := 0.0
 	var rows [][]string
 	for _, s := range shards {
 		longest = max(longest, s.ExpectedSec)
-		rows = append(rows, []string{s.Shard.String(), strconv.Itoa(len(s.Cells)), seconds(s.ExpectedSec)})
+		rows = append(rows, []string{s.Shard.String(), strconv.Itoa(len(s.Cells)), formatSeconds(s.ExpectedSec)})
 	}
-	page.Text("", fmt.Sprintf("drill %s: %d cells in %d shards, about %s in place of %s, hash %s", p.Drill, len(p.Cells), len(shards), seconds(longest), p.Expected().Round(time.Second), p.Hash()))
+	page.Text("", fmt.Sprintf("drill %s: %d cells in %d shards, about %s in place of %s, hash %s", p.Drill, len(p.Cells), len(shards), formatSeconds(longest), p.ExpectedDuration().Round(time.Second), p.Hash()))
 	page.Text("", "")
 	page.Table([]string{"SHARD", "CELLS", "EXPECTED"}, rows...)
 	return page.Err()
 }
 
-func seconds(n float64) string {
+func formatSeconds(n float64) string {
 	return time.Duration(n * float64(time.Second)).Round(time.Second).String()
 }

@@ -15,31 +15,31 @@ import (
 )
 
 // contextFlags select an existing cluster and the trust file.
-type yoursFlags struct{ context, kubeconfig, trust string }
+type contextFlags struct{ context, kubeconfig, trust string }
 
-func (f *yoursFlags) add(cmd *cobra.Command) {
+func (f *contextFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.context, "context", "", "kubeconfig context of an existing cluster; the current context is never used implicitly")
 	cmd.Flags().StringVar(&f.kubeconfig, "kubeconfig", "", "file that has the context (default: as kubectl finds it)")
 	cmd.Flags().StringVar(&f.trust, "trust", trust.DefaultFile, "file that says what may be touched")
 }
 
-func (a *app) yours(f yoursFlags) trust.Place {
-	return trust.Place{Kubeconfig: f.kubeconfig, File: f.trust, Getenv: a.Getenv}
+func (a *app) trustConfig(f contextFlags) trust.Config {
+	return trust.Config{Kubeconfig: f.kubeconfig, File: f.trust, Getenv: a.Getenv}
 }
 
 // openTrusted opens a trusted cluster. A signal ends it at once, even during a login.
-func (a *app) openTrusted(ctx context.Context, f yoursFlags, w trust.Wish) (*trust.Access, error) {
+func (a *app) openTrusted(ctx context.Context, f contextFlags, w trust.Request) (*trust.Access, error) {
 	return exit.Interruptible(ctx, func() (*trust.Access, error) {
-		access, err := a.yours(f).Open(ctx, a.Clock.Now(), w)
+		access, err := a.trustConfig(f).Open(ctx, a.Clock.Now(), w)
 		return access, exit.AccessError(err)
 	})
 }
 
 // defaultTrustDays is how long a cluster stays trusted without --expires.
-const trustDays = 90
+const defaultTrustDays = 90
 
 func newTrust(a *app) *cobra.Command {
-	var f yoursFlags
+	var f contextFlags
 	var c trust.Cluster
 	var tier string
 	cmd := &cobra.Command{
@@ -52,7 +52,7 @@ UID of its namespace kube-system. watch, run, plan and clean refuse any other cl
 Run it again to change the tier or renew the entry. Only the namespaces that you name
 change. This command reads the namespace kube-system and writes nothing to the cluster.
 
-` + exits(exit.Pass, exit.Usage, exit.Refused),
+` + exitCodesHelp(exit.Pass, exit.Usage, exit.Refused),
 		Example: examples("reckon trust --context stage -n shop", "reckon trust --context stage -n shop --tier template --expires 2027-03-31"),
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -63,16 +63,16 @@ change. This command reads the namespace kube-system and writes nothing to the c
 	f.add(cmd)
 	cmd.Flags().StringSliceVarP(&c.Namespaces, "namespace", "n", nil, "a namespace that may be touched; several with commas, or the flag again")
 	cmd.Flags().StringVar(&tier, "tier", string(trust.Watch), "how far: watch writes nothing, status also aborts, retries and promotes, template also changes specs; jobs makes those of run --on, and nothing else")
-	cmd.Flags().StringVar(&c.Expires, "expires", "", fmt.Sprintf("the last day, such as 2027-03-31 (default: in %d days)", trustDays))
+	cmd.Flags().StringVar(&c.Expires, "expires", "", fmt.Sprintf("the last day, such as 2027-03-31 (default: in %d days)", defaultTrustDays))
 	complete(cmd, "tier", trust.Tiers())
 	return cmd
 }
 
-func (a *app) trust(ctx context.Context, f yoursFlags, c trust.Cluster) error {
+func (a *app) trust(ctx context.Context, f contextFlags, c trust.Cluster) error {
 	now := a.Clock.Now().UTC()
 	c.Namespaces = slices.Compact(slices.Sorted(slices.Values(c.Namespaces)))
 	if c.Expires == "" {
-		c.Expires = now.AddDate(0, 0, trustDays).Format(time.DateOnly)
+		c.Expires = now.AddDate(0, 0, defaultTrustDays).Format(time.DateOnly)
 	}
 	end, err := time.Parse(time.DateOnly, c.Expires)
 	switch {
@@ -81,12 +81,12 @@ func (a *app) trust(ctx context.Context, f yoursFlags, c trust.Cluster) error {
 	case end.AddDate(0, 0, 1).Before(now):
 		return exit.UsageError(fmt.Errorf("--expires: %s is over", c.Expires))
 	case !slices.Contains(trust.Tiers(), string(c.Tier)):
-		return exit.UsageError(oneOf("tier", string(c.Tier), trust.Tiers()))
+		return exit.UsageError(checkOneOf("tier", string(c.Tier), trust.Tiers()))
 	case len(c.Namespaces) == 0 || slices.Contains(c.Namespaces, ""):
 		return exit.UsageError(errors.New("--namespace is missing: name what may be touched, such as -n shop"))
 	}
-	place := a.yours(f)
-	seen, err := place.Look(ctx, f.context)
+	config := a.trustConfig(f)
+	seen, err := config.Identify(ctx, f.context)
 	if err != nil {
 		return exit.AccessError(err)
 	}

@@ -22,32 +22,32 @@ func newVersion(a *app) *cobra.Command {
 		Args:  cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			if output == "json" {
-				return encode(a.Out, pinned())
+				return encodeJSON(a.Out, currentVersions())
 			}
-			return a.printVersions(pinned())
+			return a.printVersions(currentVersions())
 		},
 	}
-	outputs(cmd, &output, "text", "json")
+	addOutputFlag(cmd, &output, "text", "json")
 	return cmd
 }
 
 // versionInfo lists the versions of Reckon and of Go, and the default version of each component.
-type versions struct {
+type versionInfo struct {
 	Reckon     string            `json:"reckon"`
 	Commit     string            `json:"commit,omitempty"`
 	Go         string            `json:"go"`
 	Components map[string]string `json:"components"`
 }
 
-func pinned() versions {
-	out := versions{Reckon: ownVersion(), Commit: ownCommit(), Go: runtime.Version(), Components: map[string]string{}}
+func currentVersions() versionInfo {
+	out := versionInfo{Reckon: ownVersion(), Commit: ownCommit(), Go: runtime.Version(), Components: map[string]string{}}
 	for _, c := range toolchain.Catalogue() {
 		out.Components[c.Name] = c.Default
 	}
 	return out
 }
 
-func (a *app) printVersions(v versions) error {
+func (a *app) printVersions(v versionInfo) error {
 	rows := [][]string{{"reckon", v.Reckon}, {"go", v.Go}}
 	for _, c := range toolchain.Catalogue() {
 		rows = append(rows, []string{c.Name, v.Components[c.Name]})

@@ -6,7 +6,7 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-func TestVersionsAreThoseThatGoStamps(t *testing.T) {
+func TestDescribedVersionMatchesGo(t *testing.T) {
 	t.Parallel()
 	const at = "1782302400" // 2026-06-24 12:00:00 UTC
 	for name, c := range map[string]struct{ revision, revisionTime, want string }{

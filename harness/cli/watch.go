@@ -23,7 +23,7 @@ import (
 )
 
 type watchFlags struct {
-	yoursFlags
+	contextFlags
 	namespace, results, output string
 	versions                   []string
 	limit                      time.Duration
@@ -32,13 +32,13 @@ type watchFlags struct {
 }
 
 // permissions returns the RBAC permissions that the watch needs.
-func (f *watchFlags) rights() []trust.Right {
+func (f *watchFlags) permissions() []trust.Permission {
 	site := livewatch.Site{Namespace: f.namespace}
 	if !f.all {
-		return slices.Concat(livedrill.ReadRights(site), site.OptionalRights(), site.ControllerRights(f.rbac.controllerNamespace))
+		return slices.Concat(livedrill.ReadPermissions(site), site.OptionalPermissions(), site.ControllerPermissions(f.rbac.controllerNamespace))
 	}
 	site.Controller = &livewatch.Controller{Namespace: cmp.Or(f.rbac.controllerNamespace, "argo-rollouts")}
-	return livedrill.ReadRights(site)
+	return livedrill.ReadPermissions(site)
 }
 
 func newWatch(a *app) *cobra.Command {
@@ -57,7 +57,7 @@ namespace: which of them does it touch? Its own namespace has to be trusted too.
 Nothing is written to the cluster. -o role prints the RBAC objects that watch and plan
 need. With --all they include the controller's namespace, by default argo-rollouts.
 
-` + exits(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Refused),
+` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Refused),
 		Example: examples("reckon watch -n shop -o role | kubectl --context stage apply -f -", "reckon watch --context stage -n shop rollout/checkout", "reckon watch --context stage -n shop --all"),
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -65,7 +65,7 @@ need. With --all they include the controller's namespace, by default argo-rollou
 				return exit.UsageError(errors.New("--namespace is missing, such as -n shop"))
 			}
 			if f.output == roleOutput {
-				return a.printRBAC(f.rbac, f.rights())
+				return a.printRBAC(f.rbac, f.permissions())
 			}
 			if f.all && len(args) == 0 {
 				return a.watchAll(cmd.Context(), f)
@@ -83,14 +83,14 @@ need. With --all they include the controller's namespace, by default argo-rollou
 	f.rbac.add(cmd)
 	f.rbac.addControllerNamespace(cmd)
 	cmd.Flags().DurationVar(&f.limit, "for", 0, "end after this time, such as 30m")
-	resultsFlag(cmd, &f.results)
-	outputs(cmd, &f.output, "text", "json", "markdown", "junit", roleOutput)
+	addResultsFlag(cmd, &f.results)
+	addOutputFlag(cmd, &f.output, "text", "json", "markdown", "junit", roleOutput)
 	return cmd
 }
 
 // parseRolloutName returns the name in NAME or rollout/NAME. It accepts the resource names that
 // kubectl accepts.
-func rolloutName(arg string) (string, error) {
+func parseRolloutName(arg string) (string, error) {
 	kind, name, typed := strings.Cut(arg, "/")
 	if !typed {
 		kind, name = "rollout", arg
@@ -103,7 +103,7 @@ func rolloutName(arg string) (string, error) {
 
 // parseRolloutsVersion returns the Argo Rollouts version in the values of --version, or "" if there
 // is none.
-func release(versions []string) (string, error) {
+func parseRolloutsVersion(versions []string) (string, error) {
 	out := ""
 	for _, v := range versions {
 		component, version, _ := strings.Cut(v, "=")
@@ -117,12 +117,12 @@ func release(versions []string) (string, error) {
 
 // openNamespace connects to a namespace of an existing cluster and determines the Argo Rollouts
 // version that runs there.
-func (a *app) site(ctx context.Context, f yoursFlags, namespace string, tier trust.Tier, versions []string) (livewatch.Site, string, error) {
-	version, err := release(versions)
+func (a *app) openNamespace(ctx context.Context, f contextFlags, namespace string, tier trust.Tier, versions []string) (livewatch.Site, string, error) {
+	version, err := parseRolloutsVersion(versions)
 	if err != nil {
 		return livewatch.Site{}, "", exit.UsageError(err)
 	}
-	access, err := a.openTrusted(ctx, f, trust.Wish{Context: f.context, Namespace: namespace, Tier: tier})
+	access, err := a.openTrusted(ctx, f, trust.Request{Context: f.context, Namespace: namespace, Tier: tier})
 	if err != nil {
 		return livewatch.Site{}, "", err
 	}
@@ -130,7 +130,7 @@ func (a *app) site(ctx context.Context, f yoursFlags, namespace string, tier tru
 	if version != "" {
 		return site, version, nil
 	}
-	controller, err := site.Find(ctx)
+	controller, err := site.FindController(ctx)
 	switch {
 	case err == nil:
 		a.newStatus().Printf("found Argo Rollouts %s in Deployment %s/%s", controller.Version, controller.Namespace, controller.Name)
@@ -143,43 +143,43 @@ func (a *app) site(ctx context.Context, f yoursFlags, namespace string, tier tru
 
 // watchAll records and judges an upgrade of the controller.
 func (a *app) watchAll(ctx context.Context, f watchFlags) error {
-	access, err := a.openTrusted(ctx, f.yoursFlags, trust.Wish{Context: f.context, Namespace: f.namespace, Tier: trust.Watch})
+	access, err := a.openTrusted(ctx, f.contextFlags, trust.Request{Context: f.context, Namespace: f.namespace, Tier: trust.Watch})
 	if err != nil {
 		return err
 	}
 	site := livewatch.Site{Access: access, Namespace: f.namespace, Clock: a.Clock}
-	if site.Controller, err = site.Find(ctx); err != nil {
+	if site.Controller, err = site.FindController(ctx); err != nil {
 		return exit.UsageError(fmt.Errorf("--all watches the controller's Deployment during an upgrade: %w", err))
 	}
-	run := a.watched(site, f, "upgrade of Argo Rollouts", site.Controller.Version)
-	dir, out, err := run.Fleet(ctx)
-	return a.seen(out, dir, err, f)
+	run := a.newWatchRun(site, f, "upgrade of Argo Rollouts", site.Controller.Version)
+	dir, out, err := run.WatchUpgrade(ctx)
+	return a.printWatchResult(out, dir, err, f)
 }
 
-func (a *app) watched(site livewatch.Site, f watchFlags, cell, version string) livewatch.Run {
+func (a *app) newWatchRun(site livewatch.Site, f watchFlags, cell, version string) livewatch.Run {
 	return livewatch.Run{
 		Site: site, Drill: "watch", Cell: fmt.Sprintf("watch[%s]", cell), Version: version, Gate: judge.Gate{Claims: "fail", Guards: "report"},
-		Results: f.results, Reckon: ownVersion(), Say: a.newStatus().Printf,
+		Results: f.results, ReckonVersion: ownVersion(), Logf: a.newStatus().Printf,
 	}
 }
 
 // printWatchResult prints the run that a watch recorded, or maps its error to an exit code.
-func (a *app) seen(out report.Run, dir engine.RunDir, err error, f watchFlags) error {
-	if errors.Is(err, infer.ErrNothing) {
+func (a *app) printWatchResult(out report.RunData, dir engine.RunDir, err error, f watchFlags) error {
+	if errors.Is(err, infer.ErrNoMoves) {
 		return &exit.Error{Code: exit.Inconclusive, Err: fmt.Errorf("%s: %w", f.namespace, err)}
 	}
 	if err != nil {
 		return exit.AccessError(err)
 	}
-	return a.told([]report.Run{out}, []engine.RunDir{dir}, f.output)
+	return a.printObservedRuns([]report.RunData{out}, []engine.RunDir{dir}, f.output)
 }
 
 func (a *app) watch(ctx context.Context, arg string, f watchFlags) error {
-	name, err := rolloutName(arg)
+	name, err := parseRolloutName(arg)
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	site, version, err := a.site(ctx, f.yoursFlags, f.namespace, trust.Watch, f.versions)
+	site, version, err := a.openNamespace(ctx, f.contextFlags, f.namespace, trust.Watch, f.versions)
 	if err != nil {
 		return err
 	}
@@ -188,13 +188,13 @@ func (a *app) watch(ctx context.Context, arg string, f watchFlags) error {
 		ctx, cancel = context.WithTimeout(ctx, f.limit)
 		defer cancel()
 	}
-	dir, out, err := a.watched(site, f, f.namespace+"/"+name, version).Watch(ctx, name)
-	return a.seen(out, dir, err, f)
+	dir, out, err := a.newWatchRun(site, f, f.namespace+"/"+name, version).Watch(ctx, name)
+	return a.printWatchResult(out, dir, err, f)
 }
 
 // printObservedRuns prints watched or imported runs and returns an error with their worst exit
 // code.
-func (a *app) told(runs []report.Run, dirs []engine.RunDir, output string) error {
+func (a *app) printObservedRuns(runs []report.RunData, dirs []engine.RunDir, output string) error {
 	var codes []int
 	for _, r := range runs {
 		codes = append(codes, exit.ForOutcome(r.Verdict.Outcome))
@@ -206,7 +206,7 @@ func (a *app) told(runs []report.Run, dirs []engine.RunDir, output string) error
 	if output == "text" {
 		a.printPaths(runs, dirs, "")
 	}
-	if err := a.lastLine(runs, 0, output); err != nil || code == exit.Pass {
+	if err := a.printSummary(runs, 0, output); err != nil || code == exit.Pass {
 		return err
 	}
 	return &exit.Error{Code: code}

@@ -16,14 +16,14 @@ import (
 // whatever the verdicts are, because a broken claim is a result and Kubernetes should not retry it.
 func newWorker(a *app) *cobra.Command {
 	return &cobra.Command{
-		Use: job.Verb + " ORDER...", Hidden: true, Args: cobra.MinimumNArgs(1),
+		Use: job.WorkerCommand + " ORDER...", Hidden: true, Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			o, err := job.ParseOrder(args)
+			o, err := job.ParseWorkOrder(args)
 			if err != nil {
 				return exit.UsageError(err)
 			}
-			if o.Reckon != ownVersion() {
-				return exit.UsageError(fmt.Errorf("it has reckon %s, and the campaign is one of %s", ownVersion(), o.Reckon))
+			if o.ReckonVersion != ownVersion() {
+				return exit.UsageError(fmt.Errorf("it has reckon %s, and the campaign is one of %s", ownVersion(), o.ReckonVersion))
 			}
 			index, err := strconv.Atoi(a.Getenv(job.IndexVariable))
 			if err != nil || index < 0 || index >= len(o.Shards) {

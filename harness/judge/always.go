@@ -17,9 +17,9 @@ func (c Always) Series() []string  { return []string{c.Cond.Series} }
 func (c Always) Predicted() string { return fmt.Sprintf("always %s %s", c.Cond.Op, c.Cond.Value) }
 
 func (c Always) Eval(set *series.Set) (Finding, error) {
-	s, in, less, err := view(set, c.Cond.Series, c.Window)
-	if err != nil || less != nil {
-		return deref(less), err
+	s, in, early, err := resolveSeries(set, c.Cond.Series, c.Window)
+	if err != nil || early != nil {
+		return deref(early), err
 	}
 	points := s.Changes(in)
 	if len(points) == 0 {
@@ -28,13 +28,13 @@ func (c Always) Eval(set *series.Set) (Finding, error) {
 	f := Finding{Status: Held, Observed: "always", Samples: len(points)}
 	wrong := slices.DeleteFunc(slices.Clone(points), func(p series.Point) bool { return c.Cond.Holds(p.Value) })
 	if len(wrong) == 0 {
-		return hidden(set, in, false, f, c.Cond.Series), nil
+		return checkGaps(set, in, false, f, c.Cond.Series), nil
 	}
-	p, gap := certain(set, s, in, wrong)
+	p, gap := firstCertain(set, s, in, wrong)
 	f = f.at(p)
 	f.Status, f.Observed, f.Why = Broken, p.Value.String(), fmt.Sprintf("%s became %s", c.Cond.Series, p.Value)
 	if gap != nil {
-		return doubt(f, *gap), nil
+		return inconclusiveForGap(f, *gap), nil
 	}
 	return f, nil
 }

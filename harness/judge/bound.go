@@ -13,8 +13,8 @@ import (
 type Extreme string
 
 const (
-	Least    Extreme = "lowest"
-	Greatest Extreme = "highest"
+	Lowest  Extreme = "lowest"
+	Highest Extreme = "highest"
 )
 
 // Bound checks that the minimum or maximum of a series is between Low and High, inclusive. It
@@ -33,9 +33,9 @@ func (c Bound) Predicted() string {
 	switch {
 	case c.Low == c.High:
 		return fmt.Sprintf("%s exactly %.6g%s", c.Extreme, c.Low, c.unit(c.Low))
-	case c.Extreme == Least && math.IsInf(c.High, 1):
+	case c.Extreme == Lowest && math.IsInf(c.High, 1):
 		return fmt.Sprintf("at least %.6g%s", c.Low, c.unit(c.Low))
-	case c.Extreme == Greatest && math.IsInf(c.Low, -1):
+	case c.Extreme == Highest && math.IsInf(c.Low, -1):
 		return fmt.Sprintf("at most %.6g%s", c.High, c.unit(c.High))
 	case math.IsInf(c.High, 1):
 		return fmt.Sprintf("%s from %.6g%s up", c.Extreme, c.Low, c.unit(c.Low))
@@ -45,7 +45,7 @@ func (c Bound) Predicted() string {
 	return fmt.Sprintf("%s %.6g to %.6g%s", c.Extreme, c.Low, c.High, c.unit(c.High))
 }
 
-func (c Bound) say(v float64) string { return fmt.Sprintf("%s %.6g%s", c.Extreme, v, c.unit(v)) }
+func (c Bound) format(v float64) string { return fmt.Sprintf("%s %.6g%s", c.Extreme, v, c.unit(v)) }
 
 // unit returns the unit to print after n: " pod" for 1, " pods" for 2.
 func (c Bound) unit(n float64) string {
@@ -59,46 +59,46 @@ func (c Bound) unit(n float64) string {
 }
 
 func (c Bound) Eval(set *series.Set) (Finding, error) {
-	s, in, less, err := view(set, c.Of, c.Window)
-	if err != nil || less != nil {
-		return deref(less), err
+	s, in, early, err := resolveSeries(set, c.Of, c.Window)
+	if err != nil || early != nil {
+		return deref(early), err
 	}
 	points := s.Changes(in)
 	if len(points) == 0 {
 		return inconclusive(0, "no sample of %s inside the window", c.Of), nil
 	}
 	passed := slices.DeleteFunc(slices.Clone(points), func(p series.Point) bool {
-		return !c.passes(p.Value.Num) || doubtful(set, s, in, p) != nil
+		return !c.exceeds(p.Value.Num) || obscuringGap(set, s, in, p) != nil
 	})
 	if len(passed) > 0 {
 		return c.finding(passed, len(points)), nil // a gap cannot undo an observed violation
 	}
-	return hidden(set, in, false, c.finding(points, len(points)), c.Of), nil
+	return checkGaps(set, in, false, c.finding(points, len(points)), c.Of), nil
 }
 
 // exceeds reports whether v is past the limit in the direction of the extreme. Values missed in a
 // gap cannot change that result.
-func (c Bound) passes(v float64) bool {
-	return c.Extreme == Least && v < c.Low || c.Extreme == Greatest && v > c.High
+func (c Bound) exceeds(v float64) bool {
+	return c.Extreme == Lowest && v < c.Low || c.Extreme == Highest && v > c.High
 }
 
 func (c Bound) finding(points []series.Point, samples int) Finding {
 	extreme := points[0]
 	for _, p := range points[1:] {
-		if c.beyond(p.Value.Num, extreme.Value.Num) {
+		if c.isMoreExtreme(p.Value.Num, extreme.Value.Num) {
 			extreme = p
 		}
 	}
 	v := extreme.Value.Num
-	f := Finding{Status: Held, Observed: c.say(v), Samples: samples}.at(extreme)
+	f := Finding{Status: Held, Observed: c.format(v), Samples: samples}.at(extreme)
 	if v < c.Low || v > c.High {
 		f.Status, f.Why = Broken, fmt.Sprintf("%s was %.6g at the %s; predicted: %s", c.Of, v, c.Extreme, c.Predicted())
 	}
 	return f
 }
 
-func (c Bound) beyond(v, than float64) bool {
-	if c.Extreme == Least {
+func (c Bound) isMoreExtreme(v, than float64) bool {
+	if c.Extreme == Lowest {
 		return v < than
 	}
 	return v > than

@@ -35,16 +35,16 @@ type Check interface {
 }
 
 // livenessReader is a Check that reads some series only to confirm that a component was running.
-type livenessReader interface{ witnesses() []string }
+type livenessReader interface{ livenessNames() []string }
 
 // CheckedSeries returns the series that c makes assertions about. It omits those that c reads only
 // to confirm that a component was running.
-func Subjects(c Check) []string {
+func CheckedSeries(c Check) []string {
 	w, ok := c.(livenessReader)
 	if !ok {
 		return c.Series()
 	}
-	return slices.DeleteFunc(slices.Clone(c.Series()), func(name string) bool { return slices.Contains(w.witnesses(), name) })
+	return slices.DeleteFunc(slices.Clone(c.Series()), func(name string) bool { return slices.Contains(w.livenessNames(), name) })
 }
 
 // Guard is a safety limit on a series.
@@ -72,7 +72,7 @@ type Prediction struct {
 	// Notes are caveats to show in every report, for example that no model covers the version.
 	Notes []string
 	// NoOpMoves counts the moves of the script that find nothing to act on.
-	InVain int
+	NoOpMoves int
 	// Definitions define the series that claims, guards and charts read.
 	Definitions []series.Definition
 	// Computed optionally derives more series from a recording, for example by running a model with
@@ -129,7 +129,7 @@ type Panel struct {
 	Lines []Line
 	// SeriesPrefix plots every series with this prefix, in addition to Lines. It is for per-replica
 	// series, whose names are not known in advance.
-	Each string
+	SeriesPrefix string
 }
 
 // LineKind is how a series is drawn.
@@ -137,9 +137,9 @@ type LineKind string
 
 const (
 	// StepLine holds each value until the next one. It suits configured values.
-	Steps LineKind = ""
+	StepLine LineKind = ""
 	// SparseArea is a filled area that is omitted if it is always zero. It suits failures by cause.
-	Rare LineKind = "rare"
+	SparseArea LineKind = "rare"
 )
 
 // Line is one series of a panel, with the predicted sequence of its values.
@@ -152,7 +152,7 @@ type Line struct {
 	Band *Band
 }
 
-// Band names the series of a confidence interval's bounds, as made by series.ShareOf.
+// Band names the series of a confidence interval's bounds, as made by series.ShareDefinitions.
 type Band struct{ Low, High string }
 
 // Status is the result of a claim or guard.
@@ -183,7 +183,7 @@ type Finding struct {
 }
 
 // Inconclusivef returns an inconclusive finding with a formatted reason.
-func Untold(format string, args ...any) Finding { return inconclusive(0, format, args...) }
+func Inconclusivef(format string, args ...any) Finding { return inconclusive(0, format, args...) }
 
 func inconclusive(samples int, format string, args ...any) Finding {
 	return Finding{Status: Inconclusive, Observed: "-", Why: fmt.Sprintf(format, args...), Samples: samples}

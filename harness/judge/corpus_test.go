@@ -54,22 +54,22 @@ func TestCorpus(t *testing.T) {
 type corpusCase struct {
 	name  string
 	defs  []series.Definition
-	facts []corpusFact
+	facts []corpusRecord
 	// seq is the next bin number of each traffic client.
 	seq       map[string]int64
 	end       float64
 	claims    []judge.Claim
 	guards    []judge.Guard
-	questions []question
+	questions []expectation
 }
 
 // corpusRecord is a record with its resourceVersion. Zero assigns the next one.
-type corpusFact struct {
-	recording.Fact
+type corpusRecord struct {
+	recording.Record
 	rv uint64
 }
 
-type question struct {
+type expectation struct {
 	place, text string
 	ask         func(*series.Set) string
 	want        string
@@ -95,7 +95,7 @@ func (c *corpusCase) set(t testing.TB) *series.Set {
 				f.Object.RV = uint64(i+1) * 10
 			}
 		}
-		if err := w.Append(f.Fact); err != nil {
+		if err := w.Append(f.Record); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -204,9 +204,9 @@ func (p *parser) parse(line string) {
 		p.gap(c)
 	case "fault":
 		what, at := p.point()
-		c.facts = append(c.facts, corpusFact{Fact: recording.Fact{T: int64(at), Fault: &recording.Fault{What: what, Detail: strings.Join(p.rest(), " ")}}})
+		c.facts = append(c.facts, corpusRecord{Record: recording.Record{T: int64(at), Fault: &recording.Fault{What: what, Detail: strings.Join(p.rest(), " ")}}})
 	case "signs":
-		p.signs(c)
+		p.heartbeats(c)
 	case "end":
 		c.end = p.number()
 	case "claim":
@@ -309,7 +309,7 @@ func (p *parser) source(c *corpusCase, verb string) {
 	case "sample":
 		def.Sample = &series.FromSample{Series: name}
 	case "delivered":
-		def.Sample = &series.FromSample{Series: name, Resource: recording.Delivered}
+		def.Sample = &series.FromSample{Series: name, Resource: recording.DeliveredResource}
 	case "events":
 		def.Log = &series.FromLog{Component: name, Match: regexp.MustCompile(`.+`)}
 	}
@@ -317,7 +317,7 @@ func (p *parser) source(c *corpusCase, verb string) {
 	for len(p.words) > 0 {
 		rv := p.version()
 		value, at := p.point()
-		f := recording.Fact{T: int64(at)}
+		f := recording.Record{T: int64(at)}
 		switch verb {
 		case "state":
 			body, err := json.Marshal(map[string]string{"message": value})
@@ -332,7 +332,7 @@ func (p *parser) source(c *corpusCase, verb string) {
 		case "events":
 			f.Log = &recording.Log{Component: name, Line: value}
 		}
-		c.facts = append(c.facts, corpusFact{Fact: f, rv: rv})
+		c.facts = append(c.facts, corpusRecord{Record: f, rv: rv})
 	}
 }
 
@@ -362,7 +362,7 @@ func (p *parser) total(c *corpusCase) {
 		if gone, ok := strings.CutPrefix(object, "-"); ok {
 			object, change = gone, recording.Deleted
 		}
-		c.facts = append(c.facts, corpusFact{rv: rv, Fact: recording.Fact{T: int64(at), Object: &recording.Object{Change: change, Resource: name, Name: object, Body: json.RawMessage("{}")}}})
+		c.facts = append(c.facts, corpusRecord{rv: rv, Record: recording.Record{T: int64(at), Object: &recording.Object{Change: change, Resource: name, Name: object, Body: json.RawMessage("{}")}}})
 	}
 }
 
@@ -399,11 +399,11 @@ func (p *parser) limits() (low, high float64) {
 }
 
 // heartbeats parses the times of a component's heartbeats.
-func (p *parser) signs(c *corpusCase) {
+func (p *parser) heartbeats(c *corpusCase) {
 	part := p.next("a part")
 	for len(p.words) > 0 {
-		c.facts = append(c.facts, corpusFact{Fact: recording.Fact{T: int64(secs(p.number())), Sample: &recording.Sample{
-			Series: recording.SignsOfLife, Labels: map[string]string{recording.PartLabel: part}, Value: float64(len(p.words)),
+		c.facts = append(c.facts, corpusRecord{Record: recording.Record{T: int64(secs(p.number())), Sample: &recording.Sample{
+			Series: recording.HeartbeatSeries, Labels: map[string]string{recording.PartLabel: part}, Value: float64(len(p.words)),
 		}}})
 	}
 }
@@ -411,9 +411,9 @@ func (p *parser) signs(c *corpusCase) {
 func (p *parser) step(c *corpusCase) {
 	name := p.next("a name")
 	from, to := p.span()
-	c.facts = append(c.facts, corpusFact{Fact: recording.Fact{T: int64(from), Step: &recording.Step{Name: name, Phase: "begin"}}})
+	c.facts = append(c.facts, corpusRecord{Record: recording.Record{T: int64(from), Step: &recording.StepEvent{Name: name, Phase: "begin"}}})
 	if to >= 0 {
-		c.facts = append(c.facts, corpusFact{Fact: recording.Fact{T: int64(to), Step: &recording.Step{Name: name, Phase: "end"}}})
+		c.facts = append(c.facts, corpusRecord{Record: recording.Record{T: int64(to), Step: &recording.StepEvent{Name: name, Phase: "end"}}})
 	}
 }
 
@@ -424,7 +424,7 @@ func (p *parser) gap(c *corpusCase) {
 	if kind != "lossy" && kind != "lossless" {
 		p.fail("expected lossy or lossless, not %q", kind)
 	}
-	c.facts = append(c.facts, corpusFact{Fact: recording.Fact{T: int64(to), Gap: &recording.Gap{Resource: resource, FromNS: int64(from), ToNS: int64(to), Lossless: kind == "lossless", Reason: kind}}})
+	c.facts = append(c.facts, corpusRecord{Record: recording.Record{T: int64(to), Gap: &recording.Gap{Resource: resource, FromNS: int64(from), ToNS: int64(to), Lossless: kind == "lossless", Reason: kind}}})
 }
 
 func (p *parser) window() series.Window {
@@ -447,7 +447,7 @@ func (p *parser) cond() judge.Cond {
 	return judge.Cond{Series: of, Op: op, Value: p.value()}
 }
 
-func (p *parser) witness() string {
+func (p *parser) livenessSeries() string {
 	if p.accept("witness") {
 		return p.next("a series")
 	}
@@ -472,7 +472,7 @@ func (p *parser) claim(c *corpusCase, line string) {
 		for len(p.words) > 0 && p.words[0] != "in" && p.words[0] != "witness" {
 			check.Want = append(check.Want, p.value())
 		}
-		check.Witness, check.Window = p.witness(), w()
+		check.LivenessSeries, check.Window = p.livenessSeries(), w()
 		claim.Check = check
 	case "extremum":
 		check := judge.Extremum{Of: p.next("a series")}
@@ -502,7 +502,7 @@ func (p *parser) claim(c *corpusCase, line string) {
 		if errLow != nil || errHigh != nil {
 			p.fail("%s..%s is no count", low, high)
 		}
-		check.Witness, check.For, check.Window = p.witness(), p.lived(), w()
+		check.LivenessSeries, check.For, check.Window = p.livenessSeries(), p.lived(), w()
 		claim.Check = check
 	case "final":
 		check := judge.Final{Of: p.next("a series")}
@@ -514,7 +514,7 @@ func (p *parser) claim(c *corpusCase, line string) {
 		p.expect("for")
 		check.For = secs(p.number())
 		if p.accept("without") {
-			check.Away = p.next("a part")
+			check.AbsentComponent = p.next("a part")
 		}
 		if p.accept("alive") {
 			check.Alive = p.next("a series")
@@ -523,7 +523,7 @@ func (p *parser) claim(c *corpusCase, line string) {
 		}
 		check.Window = w()
 		if p.accept("proof") {
-			check.Proof = &judge.Proof{Cond: p.cond(), Window: w()}
+			check.Proof = &judge.LivenessProof{Cond: p.cond(), Window: w()}
 		}
 		claim.Check = check
 	case "growth":
@@ -548,7 +548,7 @@ func (p *parser) claim(c *corpusCase, line string) {
 		claim.Check = check
 	case "bound":
 		check := judge.Bound{Extreme: judge.Extreme(p.next("lowest or highest"))}
-		if check.Extreme != judge.Least && check.Extreme != judge.Greatest {
+		if check.Extreme != judge.Lowest && check.Extreme != judge.Highest {
 			p.fail("expected lowest or highest, not %q", check.Extreme)
 		}
 		check.Of = p.next("a series")
@@ -560,14 +560,14 @@ func (p *parser) claim(c *corpusCase, line string) {
 		check.Window = w()
 		claim.Check = check
 	case "path":
-		check := judge.Path{Of: strings.Split(p.next("series"), ",")}
+		check := judge.StatePath{Of: strings.Split(p.next("series"), ",")}
 		p.expect("rule")
 		check.Rule = p.next("a rule")
-		if check.Begin = rules[check.Rule]; check.Begin == nil {
+		if check.NewValidator = rules[check.Rule]; check.NewValidator == nil {
 			p.fail("unknown rule %q", check.Rule)
 		}
 		if p.accept("least") {
-			check.Least = int(p.number())
+			check.MinTransitions = int(p.number())
 		}
 		check.Window = w()
 		claim.Check = check
@@ -584,13 +584,13 @@ func (p *parser) claim(c *corpusCase, line string) {
 		if f.At != nil {
 			out += fmt.Sprintf(" at %gs", f.At.Seconds())
 		}
-		return out + says(f.Objects, f.Why) + disagreements(f.Disagreements)
+		return out + formatEvidence(f.Objects, f.Why) + disagreements(f.Disagreements)
 	})
 }
 
 // rules holds toy models for StatePath checks, by name.
-var rules = map[string]func() judge.Walk{
-	"rising": func() judge.Walk {
+var rules = map[string]func() judge.StateValidator{
+	"rising": func() judge.StateValidator {
 		return moves(func(before, now []series.Value) error {
 			for i := range now {
 				if now[i].Num < before[i].Num {
@@ -600,7 +600,7 @@ var rules = map[string]func() judge.Walk{
 			return nil
 		})
 	},
-	"one-by-one": func() judge.Walk {
+	"one-by-one": func() judge.StateValidator {
 		return moves(func(before, now []series.Value) error {
 			changed := 0
 			for i := range now {
@@ -614,7 +614,7 @@ var rules = map[string]func() judge.Walk{
 			return nil
 		})
 	},
-	"sum<=5": func() judge.Walk {
+	"sum<=5": func() judge.StateValidator {
 		return func(state []series.Value) error {
 			sum := 0.0
 			for _, v := range state {
@@ -629,7 +629,7 @@ var rules = map[string]func() judge.Walk{
 }
 
 // moves returns a validator that applies allowed to each pair of consecutive states.
-func moves(allowed func(before, now []series.Value) error) judge.Walk {
+func moves(allowed func(before, now []series.Value) error) judge.StateValidator {
 	var before []series.Value
 	return func(state []series.Value) error {
 		last := before
@@ -661,7 +661,7 @@ func (p *parser) guard(c *corpusCase, line string) {
 		if r.Worst != nil {
 			out += fmt.Sprintf(", worst %g%s at %gs, above for %gs", *r.Worst, r.Unit, *r.AtSec, r.AboveSec)
 		}
-		out += says(r.Objects, r.Why)
+		out += formatEvidence(r.Objects, r.Why)
 		for _, n := range r.Notes {
 			out += " (note: " + n + ")"
 		}
@@ -669,7 +669,7 @@ func (p *parser) guard(c *corpusCase, line string) {
 	})
 }
 
-func says(objects []string, why string) string {
+func formatEvidence(objects []string, why string) string {
 	out := ""
 	if len(objects) > 0 {
 		out += " by " + strings.Join(objects, ", ")
@@ -709,7 +709,7 @@ func (p *parser) verdict(c *corpusCase, line string) {
 }
 
 func (p *parser) question(c *corpusCase, line string, ask func(*series.Set) string) {
-	c.questions = append(c.questions, question{place: fmt.Sprintf("%s:%d", p.file, p.line), text: line, ask: ask})
+	c.questions = append(c.questions, expectation{place: fmt.Sprintf("%s:%d", p.file, p.line), text: line, ask: ask})
 }
 
 func TestCorpusErrorsNameFileAndLine(t *testing.T) {

@@ -34,7 +34,7 @@ func (p *parser) requests(c *corpusCase) {
 		tr := one
 		tr.Seq, tr.FromNS, tr.ToNS = c.seq[client], int64(at), int64(at+length)
 		c.seq[client]++
-		c.facts = append(c.facts, corpusFact{Fact: recording.Fact{T: tr.ToNS, Traffic: &tr}})
+		c.facts = append(c.facts, corpusRecord{Record: recording.Record{T: tr.ToNS, Traffic: &tr}})
 	}
 }
 
@@ -52,7 +52,7 @@ func (p *parser) outcome(tr *recording.Traffic) int64 {
 		tr.Failures = append(tr.Failures, recording.Failure{Cause: recording.Cause(cause), Target: target, Version: version, N: n, Text: cause + " it was"})
 		return n
 	}
-	tr.Answers = append(tr.Answers, recording.Answer{Version: what, Pod: what + "-0", N: n})
+	tr.Answers = append(tr.Answers, recording.PodResponses{Version: what, Pod: what + "-0", N: n})
 	tr.Latency = append(tr.Latency, recording.Bucket{US: 2000, N: n})
 	return n
 }
@@ -78,10 +78,10 @@ func (p *parser) traffic(c *corpusCase) {
 }
 
 // requestTarget reads CLIENT VERSION[/TARGET...].
-func (p *parser) aim() judge.Aim {
+func (p *parser) requestTarget() judge.RequestTarget {
 	client := p.next("a client")
 	parts := strings.Split(p.next("a version"), "/")
-	return judge.Aim{Client: client, Version: parts[0], Targets: parts[1:]}
+	return judge.RequestTarget{Client: client, Version: parts[0], Targets: parts[1:]}
 }
 
 func (p *parser) trafficCheck(kind string) judge.Check {
@@ -90,7 +90,7 @@ func (p *parser) trafficCheck(kind string) judge.Check {
 		return p.share()
 	case "lost":
 		client, of := p.next("a client"), p.causes()
-		return judge.Lost(client, p.window(), of...)
+		return judge.NoFailures(client, p.window(), of...)
 	case "requests":
 		return p.requestsCheck()
 	case "propagated":
@@ -108,17 +108,17 @@ func (p *parser) trafficCheck(kind string) judge.Check {
 }
 
 func (p *parser) share() judge.Check {
-	check := judge.Share{Weight: p.next("a series")}
+	check := judge.TrafficShare{Weight: p.next("a series")}
 	p.expect("of")
-	check.Aim = p.aim()
+	check.RequestTarget = p.requestTarget()
 	if p.accept("after") {
 		check.Propagation = secs(p.number())
 	}
 	if p.accept("also") {
-		check.Also = strings.Split(p.next("series"), ",")
+		check.TargetSeries = strings.Split(p.next("series"), ",")
 	}
 	if p.accept("tell") {
-		check.Tell = p.number()
+		check.Resolution = p.number()
 	}
 	check.Window = p.window()
 	return check
@@ -136,7 +136,7 @@ func (p *parser) causes() []recording.Cause {
 }
 
 func (p *parser) requestsCheck() judge.Check {
-	check := judge.Requests{Client: p.next("a client"), Count: judge.Counted(p.next("due, answered or failed"))}
+	check := judge.Requests{Client: p.next("a client"), Count: judge.RequestKind(p.next("due, answered or failed"))}
 	check.Causes = p.causes()
 	if p.accept("by") {
 		check.Versions = strings.Split(p.next("versions"), ",")
@@ -148,7 +148,7 @@ func (p *parser) requestsCheck() judge.Check {
 		check.Max = int64(high)
 	}
 	if outside := p.accept("outside"); outside || p.accept("while") {
-		check.Part = &judge.Part{While: []judge.Cond{p.cond()}, Outside: outside}
+		check.Part = &judge.WindowPart{While: []judge.Cond{p.cond()}, Outside: outside}
 		p.expect("moved")
 		check.Part.From, check.Part.To = secs(p.number()), secs(p.number())
 	}
@@ -157,21 +157,21 @@ func (p *parser) requestsCheck() judge.Check {
 }
 
 func (p *parser) agree() judge.Check {
-	check := judge.Agree{}
+	check := judge.WeightAgreement{}
 	names := strings.Split(p.next("three series"), ",")
 	if len(names) != 3 {
 		p.fail("expected three series, not %q", names)
 	}
 	check.Status, check.Stored, check.Delivered = names[0], names[1], names[2]
 	p.expect("of")
-	check.Aim = p.aim()
+	check.RequestTarget = p.requestTarget()
 	p.expect("limits")
-	check.Limits = judge.Limits{Write: secs(p.number()), Deliver: secs(p.number()), Answer: secs(p.number())}
+	check.Limits = judge.LagLimits{Write: secs(p.number()), Deliver: secs(p.number()), Answer: secs(p.number())}
 	if p.accept("meant") {
-		check.Meant = p.next("a series")
+		check.Intended = p.next("a series")
 	}
 	if p.accept("also") {
-		check.Also = strings.Split(p.next("series"), ",")
+		check.TargetSeries = strings.Split(p.next("series"), ",")
 	}
 	if p.accept("resolvable") {
 		cond := p.cond()
@@ -195,8 +195,8 @@ func disagreements(ds []judge.Disagreement) string {
 			}
 			out += fmt.Sprintf(" %g", *w)
 		}
-		if d.Answered != nil {
-			out += fmt.Sprintf(" %d/%d", d.Answered.K, d.Answered.N)
+		if d.Served != nil {
+			out += fmt.Sprintf(" %d/%d", d.Served.K, d.Served.N)
 		}
 		out += ": " + d.Cause + "]"
 	}

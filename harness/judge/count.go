@@ -18,21 +18,21 @@ const Unbounded = math.MaxInt32
 // Without it, a count of zero is inconclusive. For is how long every component must have been
 // running in the window, as in Quiet; zero disables that requirement.
 type Count struct {
-	Of       string
-	Min, Max int // Max may be Unbounded
-	Witness  string
-	For      time.Duration
-	Window   series.Window
+	Of             string
+	Min, Max       int // Max may be Unbounded
+	LivenessSeries string
+	For            time.Duration
+	Window         series.Window
 }
 
-func (c Count) Series() []string    { return withWitness(c.Of, c.Witness) }
-func (c Count) witnesses() []string { return []string{c.Witness} }
+func (c Count) Series() []string        { return withLiveness(c.Of, c.LivenessSeries) }
+func (c Count) livenessNames() []string { return []string{c.LivenessSeries} }
 
-func withWitness(of, witness string) []string {
-	if witness == "" {
+func withLiveness(of, liveness string) []string {
+	if liveness == "" {
 		return []string{of}
 	}
-	return []string{of, witness}
+	return []string{of, liveness}
 }
 
 func (c Count) Predicted() string {
@@ -59,16 +59,16 @@ func (c Count) Eval(set *series.Set) (Finding, error) {
 	}
 	points := s.Changes(in)
 	f := Finding{Status: Held, Observed: fmt.Sprint(len(points)), Samples: len(points)}
-	if c.Witness != "" {
-		seen, less, err := witnessed(set, c.Witness, c.Window)
-		if err != nil || less != nil {
-			return deref(less), err
+	if c.LivenessSeries != "" {
+		seen, early, err := countLivenessPoints(set, c.LivenessSeries, c.Window)
+		if err != nil || early != nil {
+			return deref(early), err
 		}
 		f.Samples = max(len(points), seen)
 	} else if len(points) == 0 {
 		return inconclusive(0, "no sample of %s inside the window", c.Of), nil
 	}
-	if why := Lifeless(set, in, c.For, ""); why != "" && len(points) <= c.Max {
+	if why := LivenessProblem(set, in, c.For, ""); why != "" && len(points) <= c.Max {
 		return inconclusive(f.Samples, "%s, so there may have been more of %s", why, c.Of), nil
 	}
 	if len(points) < c.Min || len(points) > c.Max {
@@ -78,7 +78,7 @@ func (c Count) Eval(set *series.Set) (Finding, error) {
 	if len(points) > c.Max {
 		return f.at(points[c.Max]), nil
 	}
-	return hidden(set, in, false, f, c.Of), nil
+	return checkGaps(set, in, false, f, c.Of), nil
 }
 
 func times(n int) string {
@@ -90,10 +90,10 @@ func times(n int) string {
 
 // countLivenessPoints counts the points of a liveness series in a window. It returns an
 // inconclusive finding if there are none.
-func witnessed(set *series.Set, name string, w series.Window) (int, *Finding, error) {
-	s, in, less, err := view(set, name, w)
-	if err != nil || less != nil {
-		return 0, less, err
+func countLivenessPoints(set *series.Set, name string, w series.Window) (int, *Finding, error) {
+	s, in, early, err := resolveSeries(set, name, w)
+	if err != nil || early != nil {
+		return 0, early, err
 	}
 	n := len(s.Changes(in))
 	if n == 0 {

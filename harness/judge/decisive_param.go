@@ -3,10 +3,10 @@ package judge
 import "fmt"
 
 // DecisiveParam is a parameter for which another value flips a guard's predicted result.
-type Turn struct {
+type DecisiveParam struct {
 	Guard string
 	// Changing Param from Current to Alternative flips the result.
-	Param, Now, Then string
+	Param, Current, Alternative string
 	// Worst is the guard's worst value with Alternative, and Safe reports whether it is within the
 	// limit.
 	Worst float64
@@ -14,16 +14,16 @@ type Turn struct {
 }
 
 // maxCurrentLen is the maximum length of the clause that repeats the current value.
-const longest = 20
+const maxCurrentLen = 20
 
-func (t Turn) String() string {
+func (t DecisiveParam) String() string {
 	word := "an unsafe"
 	if t.Safe {
 		word = "a safe"
 	}
-	now := fmt.Sprintf(", not %s,", t.Now)
-	if len(now) > longest { // the report lists it with the parameters
+	now := fmt.Sprintf(", not %s,", t.Current)
+	if len(now) > maxCurrentLen { // the report lists it with the parameters
 		now = ""
 	}
-	return fmt.Sprintf("with %s=%s%s the model predicts %s %.4g", t.Param, t.Then, now, word, t.Worst)
+	return fmt.Sprintf("with %s=%s%s the model predicts %s %.4g", t.Param, t.Alternative, now, word, t.Worst)
 }

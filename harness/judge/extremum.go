@@ -42,8 +42,8 @@ func (c Extremum) Predicted() string {
 
 func (c Extremum) Eval(set *series.Set) (Finding, error) {
 	for _, name := range c.Series() {
-		if _, _, less, err := view(set, name, c.Window); err != nil || less != nil {
-			return deref(less), err
+		if _, _, early, err := resolveSeries(set, name, c.Window); err != nil || early != nil {
+			return deref(early), err
 		}
 	}
 	in, _ := set.Resolve(c.Window)
@@ -54,7 +54,7 @@ func (c Extremum) Eval(set *series.Set) (Finding, error) {
 	if len(states) == 0 {
 		return inconclusive(0, "%s were never known together inside the window", strings.Join(c.Series(), ", ")), nil
 	}
-	var best *series.Joint
+	var best *series.JointState
 	samples := 0
 	for i, st := range states {
 		if !c.While.Holds(st.Points[1].Value) {
@@ -68,10 +68,10 @@ func (c Extremum) Eval(set *series.Set) (Finding, error) {
 	if best == nil {
 		return inconclusive(0, "%s was never seen inside the window", c.While), nil
 	}
-	return hiddenUnlessExceeded(set, in, c, best, samples), nil
+	return extremumFinding(set, in, c, best, samples), nil
 }
 
-func hiddenUnlessExceeded(set *series.Set, in series.Interval, c Extremum, best *series.Joint, samples int) Finding {
+func extremumFinding(set *series.Set, in series.Interval, c Extremum, best *series.JointState, samples int) Finding {
 	value := best.Points[0].Value.Num
 	at := best.T
 	f := Finding{Status: Held, Observed: fmt.Sprintf("%.6g", value), Samples: samples, At: &at, Objects: distinctRefs(best.Points)}
@@ -90,18 +90,18 @@ func hiddenUnlessExceeded(set *series.Set, in series.Interval, c Extremum, best 
 			f.Why = fmt.Sprintf("%s was first reached at %.6g %s", c.Of, companion, c.First.Unit)
 		}
 	}
-	if value > c.Want && c.sure(set, in, best) {
+	if value > c.Want && c.isCertain(set, in, best) {
 		return f // a gap cannot undo an observed violation
 	}
-	return hidden(set, in, false, f, c.Series()...)
+	return checkGaps(set, in, false, f, c.Series()...)
 }
 
 // isCertain reports whether the value and the condition coincided regardless of watch gaps. During
 // a gap in either series, its real state may have differed from the recorded one.
-func (c Extremum) sure(set *series.Set, in series.Interval, st *series.Joint) bool {
+func (c Extremum) isCertain(set *series.Set, in series.Interval, st *series.JointState) bool {
 	for i, name := range []string{c.Of, c.While.Series} {
 		s, err := set.Get(name)
-		if err != nil || doubtful(set, s, in, st.Points[i]) != nil {
+		if err != nil || obscuringGap(set, s, in, st.Points[i]) != nil {
 			return false
 		}
 		for _, g := range set.GapsOf(s.Resources, series.Interval{From: st.T, To: st.T}) {

@@ -17,9 +17,9 @@ func (c Final) Series() []string  { return []string{c.Of} }
 func (c Final) Predicted() string { return c.Want.String() }
 
 func (c Final) Eval(set *series.Set) (Finding, error) {
-	s, in, less, err := view(set, c.Of, c.Window)
-	if err != nil || less != nil {
-		return deref(less), err
+	s, in, early, err := resolveSeries(set, c.Of, c.Window)
+	if err != nil || early != nil {
+		return deref(early), err
 	}
 	last, ok := s.At(in.To)
 	if !ok {
@@ -30,5 +30,5 @@ func (c Final) Eval(set *series.Set) (Finding, error) {
 		f.Status = Broken
 		f.Why = fmt.Sprintf("%s ended as %s", c.Of, last.Value)
 	}
-	return hidden(set, series.Interval{From: in.To, To: in.To}, false, f, c.Of), nil
+	return checkGaps(set, series.Interval{From: in.To, To: in.To}, false, f, c.Of), nil
 }

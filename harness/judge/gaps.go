@@ -9,7 +9,7 @@ import (
 
 // resolveSeries looks up a series and resolves a window. It returns an inconclusive finding if the
 // window was not reached or the series is empty.
-func view(set *series.Set, name string, w series.Window) (*series.Series, series.Interval, *Finding, error) {
+func resolveSeries(set *series.Set, name string, w series.Window) (*series.Series, series.Interval, *Finding, error) {
 	s, err := set.Get(name)
 	if err != nil {
 		return nil, series.Interval{}, nil, err
@@ -29,7 +29,7 @@ func view(set *series.Set, name string, w series.Window) (*series.Series, series
 // checkGaps makes f inconclusive if a watch gap could hide a change in the named series. A lossless
 // gap only delays events, so it matters only if timing is set or if a delayed event may belong on
 // the other side of the window's start or end.
-func hidden(set *series.Set, in series.Interval, timing bool, f Finding, names ...string) Finding {
+func checkGaps(set *series.Set, in series.Interval, timing bool, f Finding, names ...string) Finding {
 	for _, name := range names {
 		s, err := set.Get(name)
 		if err != nil {
@@ -37,20 +37,20 @@ func hidden(set *series.Set, in series.Interval, timing bool, f Finding, names .
 		}
 		for _, g := range set.GapsOf(s.Resources, in) {
 			if !g.Lossless || timing || straddles(g, s, in) {
-				return doubt(f, g)
+				return inconclusiveForGap(f, g)
 			}
 		}
 	}
 	return f
 }
 
-func doubt(f Finding, g series.Gap) Finding {
+func inconclusiveForGap(f Finding, g series.Gap) Finding {
 	f.Status = Inconclusive
-	f.Why = fmt.Sprintf("%s, which could hide a change", cut(g))
+	f.Why = fmt.Sprintf("%s, which could hide a change", describeGap(g))
 	return f
 }
 
-func cut(g series.Gap) string {
+func describeGap(g series.Gap) string {
 	return fmt.Sprintf("the %s was cut from %s to %s (%s)", g.Source(), seconds(g.From), seconds(g.To), g.Reason)
 }
 
@@ -66,7 +66,7 @@ func straddles(g series.Gap, s *series.Series, in series.Interval) bool {
 // If the watch was down at the start of the interval, a point delivered on reconnection may predate
 // the interval, and the previous value may already have been replaced. A point composed from
 // several objects during a lossy gap may describe a state that never existed.
-func doubtful(set *series.Set, s *series.Series, in series.Interval, p series.Point) *series.Gap {
+func obscuringGap(set *series.Set, s *series.Series, in series.Interval, p series.Point) *series.Gap {
 	for _, g := range set.GapsOf(s.Resources, series.Interval{From: in.From, To: in.From}) {
 		late := func(p series.Point) bool { return in.From < p.T && p.T <= g.To }
 		if late(p) || p.T <= in.From && (slices.ContainsFunc(s.Points, late) || !g.Lossless && in.To < g.To) {
@@ -83,13 +83,13 @@ func doubtful(set *series.Set, s *series.Series, in series.Interval, p series.Po
 
 // firstCertain returns the first point that certainly applied during the interval. If there is
 // none, it returns the first point and the gap that obscures it.
-func certain(set *series.Set, s *series.Series, in series.Interval, points []series.Point) (series.Point, *series.Gap) {
+func firstCertain(set *series.Set, s *series.Series, in series.Interval, points []series.Point) (series.Point, *series.Gap) {
 	for _, p := range points {
-		if doubtful(set, s, in, p) == nil {
+		if obscuringGap(set, s, in, p) == nil {
 			return p, nil
 		}
 	}
-	return points[0], doubtful(set, s, in, points[0])
+	return points[0], obscuringGap(set, s, in, points[0])
 }
 
 func deref(f *Finding) Finding {

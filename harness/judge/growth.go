@@ -19,7 +19,7 @@ type Growth struct {
 	Window     series.Window
 }
 
-func (c Growth) Series() []string { return withWitness(c.Of, c.Alive) }
+func (c Growth) Series() []string { return withLiveness(c.Of, c.Alive) }
 
 func (c Growth) Predicted() string {
 	if c.Max >= Unbounded {
@@ -32,9 +32,9 @@ func (c Growth) Predicted() string {
 }
 
 func (c Growth) Eval(set *series.Set) (Finding, error) {
-	s, in, less, err := view(set, c.Of, c.Window)
-	if err != nil || less != nil {
-		return deref(less), err
+	s, in, early, err := resolveSeries(set, c.Of, c.Window)
+	if err != nil || early != nil {
+		return deref(early), err
 	}
 	first, known := s.At(in.From)
 	if !known {
@@ -45,11 +45,11 @@ func (c Growth) Eval(set *series.Set) (Finding, error) {
 		if err != nil {
 			return Finding{}, err
 		}
-		if d := silence(alive, in); d > c.MaxSilence {
+		if d := longestSilence(alive, in); d > c.MaxSilence {
 			return inconclusive(0, "%s gave no sign of life for %s, so what %s shows proves nothing", c.Alive, seconds(d), c.Of), nil
 		}
 	}
-	if why := Lifeless(set, in, c.For, ""); why != "" {
+	if why := LivenessProblem(set, in, c.For, ""); why != "" {
 		return inconclusive(0, "%s, so what %s shows proves nothing", why, c.Of), nil
 	}
 	last, _ := s.At(in.To)
@@ -63,5 +63,5 @@ func (c Growth) Eval(set *series.Set) (Finding, error) {
 		f.Why = fmt.Sprintf("%s went from %.6g to %.6g", c.Of, first.Value.Num, last.Value.Num)
 		f = f.at(last)
 	}
-	return hidden(set, in, true, f, c.Of), nil
+	return checkGaps(set, in, true, f, c.Of), nil
 }

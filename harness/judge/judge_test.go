@@ -62,7 +62,7 @@ func TestVerdictIsTheSameForTheSameInput(t *testing.T) {
 	}
 }
 
-func TestVerdictHoldsTheRun(t *testing.T) {
+func TestVerdictIdentifiesRun(t *testing.T) {
 	t.Parallel()
 	v := verdict(t)
 	if v.Format != judge.VerdictFormat || v.RunID != "run" || v.Drill != "d" || v.Cell != "c" || v.Repetition != 2 || v.Scenario != "s" || v.Model != "m" ||
@@ -80,7 +80,7 @@ func TestVerdictHoldsTheRun(t *testing.T) {
 
 func TestAVerdictWithoutClaimsHasLists(t *testing.T) {
 	t.Parallel()
-	raw, err := json.Marshal(judge.Unreadable(recording.Header{RunID: "r"}, "the recording was cut"))
+	raw, err := json.Marshal(judge.UnreadableVerdict(recording.Header{RunID: "r"}, "the recording was cut"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,7 +91,7 @@ func TestAVerdictWithoutClaimsHasLists(t *testing.T) {
 	}
 }
 
-func TestChecksSayWhatTheyPredictAndRead(t *testing.T) {
+func TestChecksReportPredictionAndSeries(t *testing.T) {
 	t.Parallel()
 	below := judge.Cond{Series: "available", Op: judge.Less, Value: series.Number(20)}
 	for name, c := range map[string]struct {
@@ -100,11 +100,11 @@ func TestChecksSayWhatTheyPredictAndRead(t *testing.T) {
 		series    []string
 	}{
 		"sequence":                    {judge.Sequence{Of: "w", Want: judge.Numbers(0, 100)}, "0 → 100", []string{"w"}},
-		"sequence of nothing":         {judge.Sequence{Of: "w", Witness: "l"}, "(nothing)", []string{"w", "l"}},
+		"sequence of nothing":         {judge.Sequence{Of: "w", LivenessSeries: "l"}, "(nothing)", []string{"w", "l"}},
 		"extremum":                    {judge.Extremum{Of: "w", While: below, Want: 100}, "100", []string{"w", "available"}},
 		"extremum with its companion": {judge.Extremum{Of: "w", While: below, Want: 100, First: &judge.FirstAt{Of: "size", Want: 2, Unit: "pods"}}, "100, first at 2 pods", []string{"w", "available", "size"}},
 		"always":                      {judge.Always{Cond: below}, "always < 20", []string{"available"}},
-		"count":                       {judge.Count{Of: "e", Min: 1, Max: 1, Witness: "l"}, "1", []string{"e", "l"}},
+		"count":                       {judge.Count{Of: "e", Min: 1, Max: 1, LivenessSeries: "l"}, "1", []string{"e", "l"}},
 		"count between bounds":        {judge.Count{Of: "e", Min: 1, Max: 3}, "1 to 3", []string{"e"}},
 		"final":                       {judge.Final{Of: "p", Want: series.Text("Healthy")}, "Healthy", []string{"p"}},
 		"quiet":                       {judge.Quiet{Of: []string{"a", "b"}, For: 10 * time.Second}, "no change for 10.000 s", []string{"a", "b"}},

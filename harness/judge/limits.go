@@ -3,11 +3,11 @@ package judge
 import "reckon.dev/reckon/harness/recording/series"
 
 // LimitOf returns the drill's limit for a guard, or the fallback if it sets none.
-func LimitOf(limits map[string]float64, id string, usual float64) float64 {
+func LimitOf(limits map[string]float64, id string, fallback float64) float64 {
 	if limit, ok := limits[id]; ok {
 		return limit
 	}
-	return usual
+	return fallback
 }
 
 // IDs of the guards on a client's requests.
@@ -17,17 +17,17 @@ const (
 )
 
 // defaultLatencyLimit is the default limit on p99 latency over one second, in milliseconds.
-const usualLatency = 500
+const defaultLatencyLimit = 500
 
 // RequestGuards returns guards on a client's error rate (percent per one-second window) and
 // latency. Both count only requests that were sent on schedule, and read the series of
 // series.RequestDefinitions. The caller sets the expected values and the error guard's Basis.
-func RequestGuards(client string, sentences map[string]string, limits map[string]float64, usualErrors float64, window series.Window) (errors, latency Guard) {
-	of := func(id, name string, usual float64) Guard {
-		return Guard{ID: id, Sentence: sentences[id], Client: client, Series: series.PunctualName(name), Limit: LimitOf(limits, id, usual), Window: window}
+func RequestGuards(client string, sentences map[string]string, limits map[string]float64, defaultErrors float64, window series.Window) (errors, latency Guard) {
+	of := func(id, name string, fallback float64) Guard {
+		return Guard{ID: id, Sentence: sentences[id], Client: client, Series: series.OnTimeName(name), Limit: LimitOf(limits, id, fallback), Window: window}
 	}
-	errors = of(ErrorsGuard, series.FailedShareName(client), usualErrors)
-	latency = of(LatencyGuard, series.P99Name(client), usualLatency)
+	errors = of(ErrorsGuard, series.FailedShareName(client), defaultErrors)
+	latency = of(LatencyGuard, series.P99Name(client), defaultLatencyLimit)
 	latency.Basis = []string{"the time of a request and of its way"}
 	return errors, latency
 }

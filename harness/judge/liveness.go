@@ -10,13 +10,13 @@ import (
 // LivenessProblem explains why inactivity in the interval proves nothing: a component may have been
 // running for less than the required time. It returns "" if all components ran long enough or the
 // recording has no heartbeats. The component named by absent is expected to be down.
-func Lifeless(set *series.Set, in series.Interval, long time.Duration, away string) string {
-	for _, part := range set.Parts() {
-		signs := set.Signs[part]
-		if part == away || signs.Lived(in) >= long {
+func LivenessProblem(set *series.Set, in series.Interval, long time.Duration, absent string) string {
+	for _, part := range set.HeartbeatSources() {
+		signs := set.Heartbeats[part]
+		if part == absent || signs.MinUptime(in) >= long {
 			continue
 		}
-		return fmt.Sprintf("%s gave no sign of life for %s of %s", part, seconds(signs.Silence(in)), seconds(in.To-in.From))
+		return fmt.Sprintf("%s gave no sign of life for %s of %s", part, seconds(signs.LongestGap(in)), seconds(in.To-in.From))
 	}
 	return ""
 }
@@ -24,8 +24,8 @@ func Lifeless(set *series.Set, in series.Interval, long time.Duration, away stri
 // extendToNextStep extends the interval to the start of the next script step or the end of the
 // recording, because a stalled component does its work late. Recordings without heartbeats predate
 // this rule and keep the interval unchanged.
-func aftermath(set *series.Set, in series.Interval) series.Interval {
-	if len(set.Signs) == 0 {
+func extendToNextStep(set *series.Set, in series.Interval) series.Interval {
+	if len(set.Heartbeats) == 0 {
 		return in
 	}
 	end := set.End

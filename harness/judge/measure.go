@@ -20,7 +20,7 @@ type Measure struct {
 	// Versions lists the versions whose shares are reported. It defaults to all that responded.
 	Versions []string
 	// TopPods is the number of busiest pods whose request rate is reported.
-	Busiest int
+	TopPods int
 	// Delays are the propagation delays to report.
 	Delays []Delay
 	// Level is the confidence level of each share's interval. The default is 0.95, which readers
@@ -45,7 +45,7 @@ type Delay struct {
 	To string
 	// Answers selects the requests that the weight applies to. A single response reveals only a
 	// change from 0 or from 100, and only if the request rate is high enough.
-	Answers *Aim
+	Answers *RequestTarget
 	// Within is the longest time to wait for a change to arrive.
 	Within time.Duration
 	Window series.Window
@@ -65,7 +65,7 @@ type PeriodResult struct {
 	// Seconds is the total length of those bins.
 	Seconds  float64             `json:"seconds"`
 	Due      int64               `json:"due"`
-	Answered int64               `json:"answered"`
+	Served   int64               `json:"answered"`
 	Failed   int64               `json:"failed"`
 	Causes   []series.CauseCount `json:"causes,omitempty"`
 	Versions []VersionResult     `json:"versions,omitempty"`
@@ -78,7 +78,7 @@ type PeriodResult struct {
 // VersionResult is the share of scheduled requests that one version served.
 type VersionResult struct {
 	Version string `json:"version"`
-	Estimate
+	ShareEstimate
 }
 
 // LatencyResult holds response latencies in milliseconds. Each number is the lower bound of its
@@ -117,7 +117,7 @@ type DelayResult struct {
 func (m Measure) measure(set *series.Set) (MeasureResult, error) {
 	out := MeasureResult{Title: m.Title, Client: m.Client}
 	if len(m.Versions) == 0 {
-		m.Versions = slices.Sorted(maps.Keys(series.Sum(counted(set.Traffic[m.Client])).Versions))
+		m.Versions = slices.Sorted(maps.Keys(series.Sum(reliableBins(set.Traffic[m.Client])).Versions))
 	}
 	for _, p := range m.Periods {
 		r, err := m.period(set, p)
@@ -156,7 +156,7 @@ func (m Measure) Series() []string {
 func (m Measure) period(set *series.Set, p Period) (PeriodResult, error) {
 	r := PeriodResult{Name: p.Name}
 	in, ok := set.Resolve(p.Window)
-	parts, err := holding(set, p.While, in)
+	parts, err := intervalsWhere(set, p.While, in)
 	switch {
 	case err != nil:
 		return r, err
@@ -169,7 +169,7 @@ func (m Measure) period(set *series.Set, p Period) (PeriodResult, error) {
 	}
 	tally := series.NewTally()
 	for _, part := range parts {
-		for _, b := range counted(set.WholeBins(m.Client, part)) {
+		for _, b := range reliableBins(set.WholeBins(m.Client, part)) {
 			tally.Add(&b)
 		}
 	}
@@ -182,7 +182,7 @@ func (m Measure) period(set *series.Set, p Period) (PeriodResult, error) {
 func (m Measure) note(set *series.Set, parts []series.Interval, tally *series.Tally) string {
 	for _, part := range parts {
 		for _, g := range set.GapsOf([]string{series.TrafficResource(m.Client)}, part) {
-			return cut(g)
+			return describeGap(g)
 		}
 	}
 	if tally.Bins == 0 {
@@ -192,7 +192,7 @@ func (m Measure) note(set *series.Set, parts []series.Interval, tally *series.Ta
 }
 
 // intervalsWhere returns the parts of the interval in which all conditions hold.
-func holding(set *series.Set, conds []Cond, in series.Interval) ([]series.Interval, error) {
+func intervalsWhere(set *series.Set, conds []Cond, in series.Interval) ([]series.Interval, error) {
 	if len(conds) == 0 {
 		return []series.Interval{in}, nil
 	}
@@ -222,16 +222,16 @@ func holding(set *series.Set, conds []Cond, in series.Interval) ([]series.Interv
 }
 
 func (m Measure) fill(r *PeriodResult, t *series.Tally) {
-	r.Seconds, r.Due, r.Answered = round(t.Span), t.Due, t.Answered()
-	r.Failed, r.Causes = t.Due-t.Answered(), t.CausesByNumber()
+	r.Seconds, r.Due, r.Served = round(t.Span), t.Due, t.Succeeded()
+	r.Failed, r.Causes = t.Due-t.Succeeded(), t.CausesByFrequency()
 	for _, version := range m.Versions {
 		if t.Due > 0 {
-			answered := aimed{n: t.Due, k: t.Answered(version)}
+			answered := targetCounts{n: t.Due, k: t.Succeeded(version)}
 			r.Versions = append(r.Versions, VersionResult{version, answered.estimate(orDefault(m.Level, 0.95))})
 		}
 	}
 	r.Latency = latencies(&t.Latency)
-	r.Pods = busiest(t, m.Busiest)
+	r.Pods = busiestPods(t, m.TopPods)
 }
 
 func latencies(h *series.Histogram) *LatencyResult {
@@ -250,7 +250,7 @@ func latencies(h *series.Histogram) *LatencyResult {
 }
 
 // busiestPods returns the n pods that served the most requests.
-func busiest(t *series.Tally, n int) []PodResult {
+func busiestPods(t *series.Tally, n int) []PodResult {
 	var out []PodResult
 	for pod, count := range t.Pods {
 		out = append(out, PodResult{Pod: pod.Name, Version: pod.Version, N: count, PerSecond: hundredths(float64(count) / t.Span.Seconds())})
@@ -279,13 +279,13 @@ func (d Delay) measure(set *series.Set) (DelayResult, error) {
 		return r, nil
 	}
 	if d.Answers != nil {
-		d.answers(set, from, in, &r)
+		d.measureResponses(set, from, in, &r)
 		return r, nil
 	}
-	all := follow(from, to, in, d.Within)
+	all := matchChanges(from, to, in, d.Within)
 	var took []time.Duration
 	for _, f := range all {
-		if f.seen {
+		if f.arrived {
 			took = append(took, f.took())
 		}
 	}
@@ -295,12 +295,12 @@ func (d Delay) measure(set *series.Set) (DelayResult, error) {
 
 func (r *DelayResult) put(changes int, took []time.Duration) {
 	r.Changes, r.N = changes, len(took)
-	d, ok := spread(took)
+	d, ok := summarizeDurations(took)
 	if !ok {
 		r.Note = joinNotes(r.Note, "nothing to measure")
 		return
 	}
-	r.Min, r.Median, r.Max = round(d.least), round(d.median), round(d.greatest)
+	r.Min, r.Median, r.Max = round(d.shortest), round(d.median), round(d.longest)
 }
 
 func joinNotes(a, b string) string {
@@ -312,11 +312,11 @@ func joinNotes(a, b string) string {
 
 // maxDetectionDelay is the longest acceptable expected wait for the first request on a new route.
 // Beyond it, the measured delay reflects the request rate more than the change.
-const longestWait = time.Second
+const maxDetectionDelay = time.Second
 
 // measureResponses measures from each weight change to the end of the first bin with a response
 // that the old weight could not have produced.
-func (d Delay) answers(set *series.Set, from *series.Series, in series.Interval, r *DelayResult) {
+func (d Delay) measureResponses(set *series.Set, from *series.Series, in series.Interval, r *DelayResult) {
 	var took []time.Duration
 	var worst time.Duration
 	changes, few, unseen := changesOf(from, in), 0, 0
@@ -327,13 +327,13 @@ func (d Delay) answers(set *series.Set, from *series.Series, in series.Interval,
 			continue
 		}
 		after := series.Interval{From: p.T, To: p.T + d.Within}
-		bins := counted(set.AnyBins(d.Answers.Client, after))
-		wait, enough := d.wait(bins, before.Value.Num, p.Value.Num)
+		bins := reliableBins(set.OverlappingBins(d.Answers.Client, after))
+		wait, enough := d.detectionDelay(bins, before.Value.Num, p.Value.Num)
 		if !enough {
 			few++
 			continue
 		}
-		if at, ok := d.first(bins, before.Value.Num); ok {
+		if at, ok := d.firstShiftedResponse(bins, before.Value.Num); ok {
 			took, worst = append(took, at-p.T), max(worst, wait)
 		}
 	}
@@ -350,7 +350,7 @@ func (d Delay) answers(set *series.Set, from *series.Series, in series.Interval,
 // detectionDelay returns how long after a change takes effect its first response may be counted,
 // and whether that is acceptable. It is one bin plus the wait for a request on the new route. That
 // request has arrived with 99 % probability once 4.6 are expected (e^-4.6 = 0.01).
-func (d Delay) wait(bins []series.Bin, before, after float64) (time.Duration, bool) {
+func (d Delay) detectionDelay(bins []series.Bin, before, after float64) (time.Duration, bool) {
 	moved := after
 	if before == 100 {
 		moved = 100 - after
@@ -361,17 +361,17 @@ func (d Delay) wait(bins []series.Bin, before, after float64) (time.Duration, bo
 		return 0, false
 	}
 	coming := time.Duration(4.6 / expected * float64(t.Span))
-	return coming + t.Span/time.Duration(t.Bins), coming <= longestWait
+	return coming + t.Span/time.Duration(t.Bins), coming <= maxDetectionDelay
 }
 
 // firstShiftedResponse returns the end of the first bin with a response from the version (old
 // weight 0) or from any other version (old weight 100).
-func (d Delay) first(bins []series.Bin, before float64) (time.Duration, bool) {
+func (d Delay) firstShiftedResponse(bins []series.Bin, before float64) (time.Duration, bool) {
 	for i := range bins {
 		t := series.Sum(bins[i : i+1])
-		moved := t.Answered(d.Answers.Version)
+		moved := t.Succeeded(d.Answers.Version)
 		if before == 100 {
-			moved = t.Answered() - moved
+			moved = t.Succeeded() - moved
 		}
 		if moved > 0 {
 			return bins[i].Span().To, true

@@ -15,7 +15,7 @@ func RequestPanels(client string, versions []string, weights ...Line) []Panel {
 	}
 	failures := Panel{Title: "Failures", Unit: "requests per second, by cause", None: "no request failed"}
 	for _, cause := range recording.Causes() {
-		failures.Lines = append(failures.Lines, Line{Series: series.FailureRateName(client, cause), Label: string(cause), Kind: Rare})
+		failures.Lines = append(failures.Lines, Line{Series: series.FailureRateName(client, cause), Label: string(cause), Kind: SparseArea})
 	}
 	latency := Panel{Title: "Latency", Unit: "ms, from when a request was due, in 1 s", Lines: []Line{
 		{Series: series.P99Name(client), Label: "p99"}, {Series: series.MedianName(client), Label: "median"},

@@ -9,32 +9,32 @@ import (
 
 // StatePath checks that a model allows every transition of the combined state of several series. It
 // starts from the state at the start of the window and follows resourceVersion order.
-type Path struct {
+type StatePath struct {
 	Of []string
 	// Rule is a short description of the model for reports.
 	Rule string
 	// NewValidator returns a validator for one evaluation. The validator receives every state in
 	// order, including the first, with one value per series.
-	Begin func() Walk
+	NewValidator func() StateValidator
 	// MinTransitions is the minimum number of transitions. A path without any proves nothing if the
 	// model predicts some.
-	Least int
+	MinTransitions int
 	// Describe summarizes a valid path from all its states. By default, the report shows the number
 	// of transitions.
-	Saw    func(states [][]series.Value) string
-	Window series.Window
+	Describe func(states [][]series.Value) string
+	Window   series.Window
 }
 
 // StateValidator returns a one-line error if state cannot follow the states it received before.
-type Walk func(state []series.Value) error
+type StateValidator func(state []series.Value) error
 
-func (c Path) Series() []string  { return c.Of }
-func (c Path) Predicted() string { return c.Rule }
+func (c StatePath) Series() []string  { return c.Of }
+func (c StatePath) Predicted() string { return c.Rule }
 
-func (c Path) Eval(set *series.Set) (Finding, error) {
+func (c StatePath) Eval(set *series.Set) (Finding, error) {
 	for _, name := range c.Of {
-		if _, _, less, err := view(set, name, c.Window); err != nil || less != nil {
-			return deref(less), err
+		if _, _, early, err := resolveSeries(set, name, c.Window); err != nil || early != nil {
+			return deref(early), err
 		}
 	}
 	in, _ := set.Resolve(c.Window)
@@ -45,7 +45,7 @@ func (c Path) Eval(set *series.Set) (Finding, error) {
 	if len(states) == 0 {
 		return inconclusive(0, "%s were never known together inside the window", strings.Join(c.Of, ", ")), nil
 	}
-	walk, all := c.Begin(), make([][]series.Value, len(states))
+	walk, all := c.NewValidator(), make([][]series.Value, len(states))
 	for i, st := range states {
 		all[i] = make([]series.Value, len(st.Points))
 		for j, p := range st.Points {
@@ -57,19 +57,19 @@ func (c Path) Eval(set *series.Set) (Finding, error) {
 	}
 	moves := len(states) - 1
 	f := Finding{Status: Held, Observed: fmt.Sprintf("%d moves, all allowed", moves), Samples: len(states)}
-	if c.Saw != nil {
-		f.Observed = c.Saw(all)
+	if c.Describe != nil {
+		f.Observed = c.Describe(all)
 	}
-	if moves < c.Least {
-		f.Status, f.Why = Broken, fmt.Sprintf("%d moves were seen, at least %d were predicted", moves, c.Least)
+	if moves < c.MinTransitions {
+		f.Status, f.Why = Broken, fmt.Sprintf("%d moves were seen, at least %d were predicted", moves, c.MinTransitions)
 	}
-	return hidden(set, in, false, f, c.Of...), nil
+	return checkGaps(set, in, false, f, c.Of...), nil
 }
 
 // broken returns the finding for an invalid transition. The finding is inconclusive if an earlier
 // gap may hide intermediate states, because it lost changes or delayed them past the window's start
 // or end.
-func (c Path) broken(set *series.Set, in series.Interval, states []series.Joint, why error) Finding {
+func (c StatePath) broken(set *series.Set, in series.Interval, states []series.JointState, why error) Finding {
 	last := states[len(states)-1]
 	at := last.T
 	f := Finding{
@@ -90,7 +90,7 @@ func (c Path) broken(set *series.Set, in series.Interval, states []series.Joint,
 		}
 		for _, g := range set.GapsOf(s.Resources, series.Interval{From: in.From, To: last.T}) {
 			if !g.Lossless || straddles(g, s, in) {
-				return doubt(f, g)
+				return inconclusiveForGap(f, g)
 			}
 		}
 	}

@@ -23,26 +23,26 @@ func (c Propagated) Predicted() string {
 }
 
 func (c Propagated) Eval(set *series.Set) (Finding, error) {
-	from, in, less, err := view(set, c.From, c.Window)
-	if err != nil || less != nil {
-		return deref(less), err
+	from, in, early, err := resolveSeries(set, c.From, c.Window)
+	if err != nil || early != nil {
+		return deref(early), err
 	}
-	to, _, less, err := view(set, c.To, c.Window)
-	if err != nil || less != nil {
-		return deref(less), err
+	to, _, early, err := resolveSeries(set, c.To, c.Window)
+	if err != nil || early != nil {
+		return deref(early), err
 	}
-	all := follow(from, to, in, c.Within)
+	all := matchChanges(from, to, in, c.Within)
 	if len(all) == 0 {
-		return untimely(set, in, inconclusive(0, "%s never changed inside the window", c.From), from), nil
+		return checkTimingGaps(set, in, inconclusive(0, "%s never changed inside the window", c.From), from), nil
 	}
 	return c.finding(set, from, to, in, all), nil
 }
 
 // propagation pairs a change with the point at which the other series took its value.
-type followed struct {
-	change series.Point
-	at     series.Point
-	seen   bool
+type propagation struct {
+	change  series.Point
+	at      series.Point
+	arrived bool
 	// overtaken reports that the next change came within the limit.
 	overtaken bool
 	// already reports that the other series still had the value, because the previous change never
@@ -50,7 +50,7 @@ type followed struct {
 	already bool
 }
 
-func (f followed) took() time.Duration { return f.at.T - f.change.T }
+func (f propagation) took() time.Duration { return f.at.T - f.change.T }
 
 // watchLag is how much later than istiod the recorder may receive a change. The API server sends it
 // to both at once, but the recorder may be busy.
@@ -59,22 +59,22 @@ const watchLag = 500 * time.Millisecond
 // matchChanges finds, for each change in the interval, when the other series first took its value.
 // A match must come after the previous match and at most watchLag before the change. If a value is
 // set twice before it is delivered, the delivery matches the later change.
-func follow(from, to *series.Series, in series.Interval, within time.Duration) []followed {
+func matchChanges(from, to *series.Series, in series.Interval, within time.Duration) []propagation {
 	targets := to.Changes(series.Interval{From: 0, To: in.To + within})
-	var out []followed
+	var out []propagation
 	next := 0
 	changes := changesOf(from, in)
 	for i, p := range changes {
-		f := followed{change: p, overtaken: i+1 < len(changes) && changes[i+1].T-p.T < within}
+		f := propagation{change: p, overtaken: i+1 < len(changes) && changes[i+1].T-p.T < within}
 		for j := next; j < len(targets) && targets[j].T <= p.T+within; j++ {
 			if targets[j].Value == p.Value && targets[j].T >= p.T-watchLag {
 				if !repeated(changes[i+1:], targets[j]) {
-					f.at, f.seen, next = targets[j], true, j+1
+					f.at, f.arrived, next = targets[j], true, j+1
 				}
 				break
 			}
 		}
-		if !f.seen && i > 0 && !out[i-1].seen {
+		if !f.arrived && i > 0 && !out[i-1].arrived {
 			at, known := to.At(p.T)
 			if f.already = known && at.Value == p.Value; f.already {
 				f.at = at
@@ -96,11 +96,11 @@ func changesOf(s *series.Series, in series.Interval) []series.Point {
 	return points[min(1, len(points)):]
 }
 
-func (c Propagated) finding(set *series.Set, from, to *series.Series, in series.Interval, all []followed) Finding {
-	f := Finding{Status: Held, Observed: sayTimes(all), Samples: len(all)}
+func (c Propagated) finding(set *series.Set, from, to *series.Series, in series.Interval, all []propagation) Finding {
+	f := Finding{Status: Held, Observed: formatDelays(all), Samples: len(all)}
 	unclear := f
 	for _, p := range all {
-		switch miss := c.missed(set, from, to, f, p); miss.Status {
+		switch miss := c.evalChange(set, from, to, f, p); miss.Status {
 		case Broken:
 			return miss // a gap elsewhere cannot undo an observed violation
 		case Inconclusive:
@@ -110,13 +110,13 @@ func (c Propagated) finding(set *series.Set, from, to *series.Series, in series.
 	if unclear.Status == Inconclusive {
 		return unclear
 	}
-	return hidden(set, in, false, f, c.From)
+	return checkGaps(set, in, false, f, c.From)
 }
 
 // evalChange evaluates one change. Only gaps that may have delayed this change affect it.
-func (c Propagated) missed(set *series.Set, from, to *series.Series, f Finding, p followed) Finding {
-	if p.seen || p.already {
-		return untimely(set, series.Interval{From: min(p.change.T, p.at.T), To: max(p.change.T, p.at.T)}, f, from, to)
+func (c Propagated) evalChange(set *series.Set, from, to *series.Series, f Finding, p propagation) Finding {
+	if p.arrived || p.already {
+		return checkTimingGaps(set, series.Interval{From: min(p.change.T, p.at.T), To: max(p.change.T, p.at.T)}, f, from, to)
 	}
 	if p.overtaken {
 		return f
@@ -129,27 +129,27 @@ func (c Propagated) missed(set *series.Set, from, to *series.Series, f Finding, 
 	}
 	f.Status = Broken
 	f.Why = fmt.Sprintf("%s became %s, and %s did not within %s", c.From, p.change.Value, c.To, seconds(c.Within))
-	return untimely(set, when, f, from, to)
+	return checkTimingGaps(set, when, f, from, to)
 }
 
 // checkTimingGaps makes a finding about timing inconclusive if any series has a gap in the
 // interval.
-func untimely(set *series.Set, in series.Interval, f Finding, tracks ...*series.Series) Finding {
+func checkTimingGaps(set *series.Set, in series.Interval, f Finding, tracks ...*series.Series) Finding {
 	for _, s := range tracks {
 		for _, g := range set.GapsOf(s.Resources, in) {
-			return doubt(f, g)
+			return inconclusiveForGap(f, g)
 		}
 	}
 	return f
 }
 
 // formatDelays summarizes the delays: "7 changes: 0.125 s to 0.238 s (median 0.161 s)".
-func sayTimes(all []followed) string {
+func formatDelays(all []propagation) string {
 	var took []time.Duration
 	already, overtaken, missed := 0, 0, 0
 	for _, f := range all {
 		switch {
-		case f.seen:
+		case f.arrived:
 			took = append(took, f.took())
 		case f.already:
 			already++
@@ -160,13 +160,13 @@ func sayTimes(all []followed) string {
 		}
 	}
 	text := fmt.Sprintf("%s: none arrived", changeCount(len(all)))
-	switch d, ok := spread(took); {
+	switch d, ok := summarizeDurations(took); {
 	case len(took) == 1 && len(all) == 1:
 		text = "1 change: " + seconds(took[0])
 	case ok:
-		text = fmt.Sprintf("%s: %s to %s (median %s)", changeCount(len(all)), seconds(d.least), seconds(d.greatest), seconds(d.median))
+		text = fmt.Sprintf("%s: %s to %s (median %s)", changeCount(len(all)), seconds(d.shortest), seconds(d.longest), seconds(d.median))
 	}
-	return text + apart(int64(overtaken), "overtaken by the next") + apart(int64(already), "back to what is there") + apart(int64(missed), "not within the limit")
+	return text + countSuffix(int64(overtaken), "overtaken by the next") + countSuffix(int64(already), "back to what is there") + countSuffix(int64(missed), "not within the limit")
 }
 
 func changeCount(n int) string {
@@ -176,15 +176,15 @@ func changeCount(n int) string {
 	return fmt.Sprintf("%d changes", n)
 }
 
-type extent struct{ least, median, greatest time.Duration }
+type durationSummary struct{ shortest, median, longest time.Duration }
 
 // summarizeDurations returns the minimum, median and maximum, or false if ds is empty. The median
 // of an even count is the mean of the middle two.
-func spread(ds []time.Duration) (extent, bool) {
+func summarizeDurations(ds []time.Duration) (durationSummary, bool) {
 	if len(ds) == 0 {
-		return extent{}, false
+		return durationSummary{}, false
 	}
 	ds = slices.Sorted(slices.Values(ds))
 	middle := (ds[(len(ds)-1)/2] + ds[len(ds)/2]) / 2
-	return extent{ds[0], middle, ds[len(ds)-1]}, true
+	return durationSummary{ds[0], middle, ds[len(ds)-1]}, true
 }

@@ -16,24 +16,24 @@ import (
 // series that changes constantly and must not pause for longer than MaxSilence. Proof optionally
 // requires the component to react to a later request.
 type Quiet struct {
-	Of         []string
-	For        time.Duration
-	Away       string
-	Alive      string
-	MaxSilence time.Duration
-	Proof      *Proof
-	Window     series.Window
+	Of              []string
+	For             time.Duration
+	AbsentComponent string
+	Alive           string
+	MaxSilence      time.Duration
+	Proof           *LivenessProof
+	Window          series.Window
 }
 
 // LivenessProof is a condition that is false at the start of a window and true at its end. It shows
 // that a component still reacts to requests.
-type Proof struct {
+type LivenessProof struct {
 	Cond   Cond
 	Window series.Window
 }
 
 // missing explains why the proof failed, or returns "" if it succeeded.
-func (p Proof) missing(set *series.Set) (string, error) {
+func (p LivenessProof) missing(set *series.Set) (string, error) {
 	s, err := set.Get(p.Cond.Series)
 	if err != nil {
 		return "", err
@@ -45,8 +45,8 @@ func (p Proof) missing(set *series.Set) (string, error) {
 	before, known := s.At(in.From)
 	after, _ := s.At(in.To)
 	if known && !p.Cond.Holds(before.Value) && p.Cond.Holds(after.Value) {
-		if g := doubtful(set, s, in, after); g != nil {
-			return fmt.Sprintf("%s, which leaves in doubt when %s came true", cut(*g), p.Cond), nil
+		if g := obscuringGap(set, s, in, after); g != nil {
+			return fmt.Sprintf("%s, which leaves in doubt when %s came true", describeGap(*g), p.Cond), nil
 		}
 		return "", nil
 	}
@@ -64,10 +64,10 @@ func (c Quiet) Series() []string {
 	return out
 }
 
-func (c Quiet) witnesses() []string { return []string{c.Alive} }
+func (c Quiet) livenessNames() []string { return []string{c.Alive} }
 
 // longestSilence returns the longest time in the interval without a point of the series.
-func silence(s *series.Series, in series.Interval) time.Duration {
+func longestSilence(s *series.Series, in series.Interval) time.Duration {
 	var longest time.Duration
 	last := time.Duration(0)
 	for _, p := range s.Points {
@@ -87,30 +87,30 @@ func (c Quiet) Predicted() string { return "no change for " + seconds(c.For) }
 func (c Quiet) Eval(set *series.Set) (Finding, error) {
 	samples := 0
 	for _, name := range c.Of {
-		s, in, less, err := view(set, name, c.Window)
-		if err != nil || less != nil {
-			return deref(less), err
+		s, in, early, err := resolveSeries(set, name, c.Window)
+		if err != nil || early != nil {
+			return deref(early), err
 		}
 		if in.To-in.From < c.For {
 			return inconclusive(samples, "the quiet period lasted %s only", seconds(in.To-in.From)), nil
 		}
-		changes := s.Changes(aftermath(set, in))
+		changes := s.Changes(extendToNextStep(set, in))
 		samples += len(changes)
 		if _, known := s.At(in.From); known && s.Kind == series.State {
 			changes = changes[1:] // skip the initial value
 		}
 		if len(changes) > 0 {
-			p, gap := certain(set, s, in, changes)
+			p, gap := firstCertain(set, s, in, changes)
 			f := Finding{Status: Broken, Observed: fmt.Sprintf("%s became %s", name, p.Value), Samples: samples}.at(p)
 			f.Why = fmt.Sprintf("%s changed %s after the end", name, seconds(p.T-in.From))
 			if gap != nil {
-				return doubt(f, *gap), nil
+				return inconclusiveForGap(f, *gap), nil
 			}
 			return f, nil
 		}
 	}
 	in, _ := set.Resolve(c.Window)
-	if why := Lifeless(set, in, c.For, c.Away); why != "" {
+	if why := LivenessProblem(set, in, c.For, c.AbsentComponent); why != "" {
 		return inconclusive(samples, "%s, so the silence proves nothing", why), nil
 	}
 	if c.Alive != "" {
@@ -118,7 +118,7 @@ func (c Quiet) Eval(set *series.Set) (Finding, error) {
 		if err != nil {
 			return Finding{}, err
 		}
-		if d := silence(alive, in); d > c.MaxSilence {
+		if d := longestSilence(alive, in); d > c.MaxSilence {
 			return inconclusive(samples, "%s gave no sign of life for %s, so its silence proves nothing", c.Alive, seconds(d)), nil
 		}
 	}
@@ -132,9 +132,9 @@ func (c Quiet) Eval(set *series.Set) (Finding, error) {
 		}
 	}
 	lasted := in.To - in.From
-	if len(set.Signs) > 0 { // the window was extended until all components had run for c.For; its length is incidental
+	if len(set.Heartbeats) > 0 { // the window was extended until all components had run for c.For; its length is incidental
 		lasted = c.For
 	}
 	f := Finding{Status: Held, Observed: "no change for " + seconds(lasted), Samples: samples}
-	return hidden(set, in, false, f, c.Of...), nil
+	return checkGaps(set, in, false, f, c.Of...), nil
 }

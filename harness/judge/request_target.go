@@ -11,7 +11,7 @@ import (
 )
 
 // RequestTarget selects the requests of one client that are routed to one version.
-type Aim struct {
+type RequestTarget struct {
 	// Client is the client's name in the recording: "grpc" or "http".
 	Client string
 	// Version is the value of the reckon.dev/version label, which identifies responses.
@@ -26,7 +26,7 @@ type Aim struct {
 const DefaultLevel = 0.999
 
 // targetCounts counts the requests for a RequestTarget.
-type aimed struct {
+type targetCounts struct {
 	// n counts all requests except races. k counts those routed to the version, whether they
 	// succeeded or failed.
 	n, k int64
@@ -38,15 +38,15 @@ type aimed struct {
 	races int64
 }
 
-func (a Aim) count(t *series.Tally) aimed {
-	out := aimed{k: t.Answered(a.Version), races: t.Failed(recording.ClientRace)}
+func (a RequestTarget) count(t *series.Tally) targetCounts {
+	out := targetCounts{k: t.Succeeded(a.Version), races: t.Failed(recording.ClientRace)}
 	out.n = t.Due - out.races
 	for kind, n := range t.Failures {
 		switch {
 		case kind.Cause == recording.ClientRace:
-		case a.mine(kind):
+		case a.ownsFailure(kind):
 			out.k += n
-		case a.maybe(kind):
+		case a.mayOwnFailure(kind):
 			out.unknown += n
 		}
 	}
@@ -54,18 +54,18 @@ func (a Aim) count(t *series.Tally) aimed {
 }
 
 // ownsFailure reports whether a request with this kind of failure was routed to the version.
-func (a Aim) mine(kind series.FailureKind) bool {
+func (a RequestTarget) ownsFailure(kind series.FailureKind) bool {
 	return kind.Version == a.Version || kind.Version == "" && slices.Contains(a.Targets, kind.Target)
 }
 
 // mayOwnFailure reports whether the failure cannot be attributed to any version.
-func (a Aim) maybe(kind series.FailureKind) bool {
+func (a RequestTarget) mayOwnFailure(kind series.FailureKind) bool {
 	return kind.Version == "" && (kind.Target == "" || len(a.Targets) == 0)
 }
 
 // interval returns the binomial confidence interval of the share, from 0 to 1. Unattributed
 // failures widen it, because all or none of them may belong to the version.
-func (a aimed) interval(level float64) (low, high float64) {
+func (a targetCounts) interval(level float64) (low, high float64) {
 	low, _ = stats.ClopperPearson(a.k, a.n, level)
 	_, high = stats.ClopperPearson(a.k+a.unknown, a.n, level)
 	return low, high
@@ -73,7 +73,7 @@ func (a aimed) interval(level float64) (low, high float64) {
 
 // ShareEstimate is a measured share of requests (K of N) with its binomial confidence interval in
 // percent.
-type Estimate struct {
+type ShareEstimate struct {
 	N       int64   `json:"n"`
 	K       int64   `json:"k"`
 	Percent float64 `json:"percent"`
@@ -81,9 +81,9 @@ type Estimate struct {
 	High    float64 `json:"high"`
 }
 
-func (a aimed) estimate(level float64) Estimate {
+func (a targetCounts) estimate(level float64) ShareEstimate {
 	low, high := a.interval(level)
-	e := Estimate{N: a.n, K: a.k, Low: hundredths(100 * low), High: hundredths(100 * high)}
+	e := ShareEstimate{N: a.n, K: a.k, Low: hundredths(100 * low), High: hundredths(100 * high)}
 	if a.n > 0 {
 		e.Percent = hundredths(100 * float64(a.k) / float64(a.n))
 	}
@@ -102,19 +102,19 @@ func percent(v float64) string {
 }
 
 // formatInterval formats the confidence interval: "17.2 to 23.1 %".
-func (e Estimate) between() string {
+func (e ShareEstimate) formatInterval() string {
 	return strconv.FormatFloat(e.Low, 'f', -1, 64) + " to " + percent(e.High)
 }
 
-func (e Estimate) String() string {
-	return fmt.Sprintf("%d of %d, %s (%s)", e.K, e.N, percent(e.Percent), e.between())
+func (e ShareEstimate) String() string {
+	return fmt.Sprintf("%d of %d, %s (%s)", e.K, e.N, percent(e.Percent), e.formatInterval())
 }
 
 // reliableBins returns the bins with consistent counts, without duplicates.
-func counted(bins []series.Bin) []series.Bin {
+func reliableBins(bins []series.Bin) []series.Bin {
 	var out []series.Bin
 	for i := range bins {
-		if bins[i].Sound() && (i == 0 || bins[i].Seq != bins[i-1].Seq) {
+		if bins[i].IsConsistent() && (i == 0 || bins[i].Seq != bins[i-1].Seq) {
 			out = append(out, bins[i])
 		}
 	}
@@ -123,7 +123,7 @@ func counted(bins []series.Bin) []series.Bin {
 
 // resolveRequestWindow resolves the window of a claim on a client's requests. It returns an
 // inconclusive finding if the window was not reached or no request was recorded.
-func requests(set *series.Set, client string, w series.Window) (series.Interval, *Finding) {
+func resolveRequestWindow(set *series.Set, client string, w series.Window) (series.Interval, *Finding) {
 	in, ok := set.Resolve(w)
 	if !ok {
 		f := inconclusive(0, "the script did not run from step %q to the end of step %q", w.From, w.To)
@@ -138,9 +138,9 @@ func requests(set *series.Set, client string, w series.Window) (series.Interval,
 
 // checkTrafficGaps makes f inconclusive if the client's records have a gap in the interval, so that
 // a run with a crashed client cannot pass.
-func untold(set *series.Set, client string, in series.Interval, f Finding) Finding {
+func checkTrafficGaps(set *series.Set, client string, in series.Interval, f Finding) Finding {
 	for _, g := range set.GapsOf([]string{series.TrafficResource(client)}, in) {
-		f.Status, f.Why = Inconclusive, cut(g)+", so requests may be missing"
+		f.Status, f.Why = Inconclusive, describeGap(g)+", so requests may be missing"
 		break
 	}
 	return f

@@ -11,19 +11,19 @@ import (
 )
 
 // RequestKind selects which requests a check counts: scheduled, served or failed.
-type Counted string
+type RequestKind string
 
 const (
-	Due      Counted = "due"
-	Answered Counted = "answered"
-	Failed   Counted = "failed"
+	RequestsDue    RequestKind = "due"
+	RequestsServed RequestKind = "answered"
+	RequestsFailed RequestKind = "failed"
 )
 
 // Requests checks that the number of a client's scheduled, served or failed requests in the window
 // is between Min and Max, inclusive.
 type Requests struct {
 	Client string
-	Count  Counted
+	Count  RequestKind
 	// Versions limits the count to responses from these versions. Empty means all.
 	Versions []string
 	// Causes limits the count to failures with these causes. Empty means all except
@@ -33,12 +33,12 @@ type Requests struct {
 	Window   series.Window
 	// Part optionally narrows the window. Only bins entirely inside the part count, because its
 	// bounds are no more precise than a bin.
-	Part *Part
+	Part *WindowPart
 }
 
 // WindowPart selects the periods of a window in which all While conditions hold. From and To shift
 // the start and end of each period. Outside inverts the selection.
-type Part struct {
+type WindowPart struct {
 	While    []Cond
 	From, To time.Duration
 	Outside  bool
@@ -48,8 +48,8 @@ type Part struct {
 const Unlimited = math.MaxInt64
 
 // NoFailures returns a check that no request of the client fails with these causes in the window.
-func Lost(client string, window series.Window, causes ...recording.Cause) Requests {
-	return Requests{Client: client, Count: Failed, Causes: causes, Window: window}
+func NoFailures(client string, window series.Window, causes ...recording.Cause) Requests {
+	return Requests{Client: client, Count: RequestsFailed, Causes: causes, Window: window}
 }
 
 func (c Requests) Series() []string {
@@ -59,7 +59,7 @@ func (c Requests) Series() []string {
 	return c.Part.series()
 }
 
-func (p *Part) series() []string {
+func (p *WindowPart) series() []string {
 	var out []string
 	for _, cond := range p.While {
 		out = append(out, cond.Series)
@@ -68,8 +68,8 @@ func (p *Part) series() []string {
 }
 
 // intervals returns the periods of in that the part selects.
-func (p *Part) of(set *series.Set, in series.Interval) ([]series.Interval, error) {
-	stretches, err := holding(set, p.While, in)
+func (p *WindowPart) intervals(set *series.Set, in series.Interval) ([]series.Interval, error) {
+	stretches, err := intervalsWhere(set, p.While, in)
 	if err != nil {
 		return nil, err
 	}
@@ -101,9 +101,9 @@ func (p *Part) of(set *series.Set, in series.Interval) ([]series.Interval, error
 func (c Requests) Predicted() string {
 	what := string(c.Count)
 	switch {
-	case c.Count == Answered && len(c.Versions) > 0:
+	case c.Count == RequestsServed && len(c.Versions) > 0:
 		what += " by " + strings.Join(c.Versions, ", ")
-	case c.Count == Failed && len(c.Causes) > 0:
+	case c.Count == RequestsFailed && len(c.Causes) > 0:
 		what += " of " + joinCauses(c.Causes)
 	}
 	switch {
@@ -126,9 +126,9 @@ func joinCauses(causes []recording.Cause) string {
 }
 
 func (c Requests) Eval(set *series.Set) (Finding, error) {
-	in, less := requests(set, c.Client, c.Window)
-	if less != nil {
-		return *less, nil
+	in, early := resolveRequestWindow(set, c.Client, c.Window)
+	if early != nil {
+		return *early, nil
 	}
 	whole, edges, err := c.bins(set, in)
 	if err != nil {
@@ -136,11 +136,11 @@ func (c Requests) Eval(set *series.Set) (Finding, error) {
 	}
 	tally := series.Sum(whole)
 	if tally.Due == 0 {
-		return untold(set, c.Client, in, inconclusive(0, "no request of client %s was due inside the window", c.Client)), nil
+		return checkTrafficGaps(set, c.Client, in, inconclusive(0, "no request of client %s was due inside the window", c.Client)), nil
 	}
 	least := c.count(tally)
 	most := least + c.count(series.Sum(edges))
-	f := Finding{Status: Held, Observed: c.say(tally, least, most), Samples: int(tally.Due)}
+	f := Finding{Status: Held, Observed: c.describe(tally, least, most), Samples: int(tally.Due)}
 	switch {
 	case least > c.Max && c.Part == nil:
 		return c.broken(f, whole, least), nil // a gap cannot undo an observed violation
@@ -151,42 +151,42 @@ func (c Requests) Eval(set *series.Set) (Finding, error) {
 	case least < c.Min || most > c.Max:
 		f.Status, f.Why = Inconclusive, fmt.Sprintf("%d of the requests were due in an interval across the begin or end of the window", most-least)
 	}
-	return untold(set, c.Client, in, hidden(set, in, true, f, c.Series()...)), nil
+	return checkTrafficGaps(set, c.Client, in, checkGaps(set, in, true, f, c.Series()...)), nil
 }
 
 // bins returns the bins inside the window and those that span its start or end.
 func (c Requests) bins(set *series.Set, in series.Interval) (whole, edges []series.Bin, err error) {
 	if c.Part == nil {
-		return counted(set.WholeBins(c.Client, in)), counted(set.EdgeBins(c.Client, in)), nil
+		return reliableBins(set.WholeBins(c.Client, in)), reliableBins(set.EdgeBins(c.Client, in)), nil
 	}
-	parts, err := c.Part.of(set, in)
+	parts, err := c.Part.intervals(set, in)
 	for _, part := range parts {
-		whole = append(whole, counted(set.WholeBins(c.Client, part))...)
+		whole = append(whole, reliableBins(set.WholeBins(c.Client, part))...)
 	}
 	return whole, nil, err
 }
 
 func (c Requests) count(t *series.Tally) int64 {
 	switch c.Count {
-	case Due:
+	case RequestsDue:
 		return t.Due
-	case Answered:
-		return t.Answered(c.Versions...)
+	case RequestsServed:
+		return t.Succeeded(c.Versions...)
 	}
 	return t.Failed(c.Causes...)
 }
 
 // describe formats the observed count. For failures it lists all causes, including uncounted ones.
-func (c Requests) say(t *series.Tally, least, most int64) string {
+func (c Requests) describe(t *series.Tally, least, most int64) string {
 	text := fmt.Sprintf("%d of %d", least, t.Due)
 	if most > least {
 		text = fmt.Sprintf("%d to %d of %d", least, most, t.Due)
 	}
-	if c.Count != Failed {
+	if c.Count != RequestsFailed {
 		return text
 	}
 	var mine, others []string
-	for _, cause := range t.CausesByNumber() {
+	for _, cause := range t.CausesByFrequency() {
 		count := fmt.Sprintf("%s %d", cause.Cause, cause.N)
 		if c.count(&series.Tally{Failures: map[series.FailureKind]int64{{Cause: cause.Cause}: 1}}) > 0 {
 			mine = append(mine, count)
@@ -205,7 +205,7 @@ func (c Requests) say(t *series.Tally, least, most int64) string {
 
 func (c Requests) why(n int64) string {
 	were := "were " + string(c.Count)
-	if c.Count == Failed {
+	if c.Count == RequestsFailed {
 		were = "failed"
 	}
 	return fmt.Sprintf("%d requests %s; predicted: %s", n, were, c.Predicted())
@@ -220,7 +220,7 @@ func (c Requests) broken(f Finding, bins []series.Bin, n int64) Finding {
 			continue
 		}
 		f = f.at(series.Point{T: b.Span().From, Ref: b.Ref()})
-		if text := c.text(b); text != "" {
+		if text := c.firstError(b); text != "" {
 			f.Why += "; the first failed so: " + text
 		}
 		break
@@ -229,8 +229,8 @@ func (c Requests) broken(f Finding, bins []series.Bin, n int64) Finding {
 }
 
 // firstError returns the error message of the bin's first counted failure.
-func (c Requests) text(b *series.Bin) string {
-	if c.Count != Failed {
+func (c Requests) firstError(b *series.Bin) string {
+	if c.Count != RequestsFailed {
 		return ""
 	}
 	for _, f := range b.Failures {

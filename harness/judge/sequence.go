@@ -11,10 +11,10 @@ import (
 // Sequence checks that a series takes exactly the given values, in order. For event series,
 // LivenessSeries works as in Count: if it has points, an empty sequence is a valid observation.
 type Sequence struct {
-	Of      string
-	Want    []series.Value
-	Witness string
-	Window  series.Window
+	Of             string
+	Want           []series.Value
+	LivenessSeries string
+	Window         series.Window
 }
 
 // Numbers converts integers to series values.
@@ -26,24 +26,24 @@ func Numbers(ns ...int) []series.Value {
 	return out
 }
 
-func (c Sequence) Series() []string    { return withWitness(c.Of, c.Witness) }
-func (c Sequence) Predicted() string   { return joinValues(c.Want) }
-func (c Sequence) witnesses() []string { return []string{c.Witness} }
+func (c Sequence) Series() []string        { return withLiveness(c.Of, c.LivenessSeries) }
+func (c Sequence) Predicted() string       { return joinValues(c.Want) }
+func (c Sequence) livenessNames() []string { return []string{c.LivenessSeries} }
 
 func (c Sequence) Eval(set *series.Set) (Finding, error) {
-	s, in, less, err := view(set, c.Of, c.Window)
+	s, in, early, err := resolveSeries(set, c.Of, c.Window)
 	if err != nil {
 		return Finding{}, err
 	}
-	if c.Witness != "" {
-		seen, less, err := witnessed(set, c.Witness, c.Window)
-		if err != nil || less != nil {
-			return deref(less), err
+	if c.LivenessSeries != "" {
+		seen, early, err := countLivenessPoints(set, c.LivenessSeries, c.Window)
+		if err != nil || early != nil {
+			return deref(early), err
 		}
 		return c.compare(set, s, in, seen), nil
 	}
-	if less != nil {
-		return *less, nil
+	if early != nil {
+		return *early, nil
 	}
 	if len(s.Changes(in)) == 0 {
 		return inconclusive(0, "no sample of %s inside the window", c.Of), nil
@@ -51,15 +51,15 @@ func (c Sequence) Eval(set *series.Set) (Finding, error) {
 	return c.compare(set, s, in, 0), nil
 }
 
-func (c Sequence) compare(set *series.Set, s *series.Series, in series.Interval, witnesses int) Finding {
+func (c Sequence) compare(set *series.Set, s *series.Series, in series.Interval, livenessPoints int) Finding {
 	points := s.Changes(in)
 	got := make([]series.Value, len(points))
 	for i, p := range points {
 		got[i] = p.Value
 	}
-	f := Finding{Status: Held, Observed: joinValues(got), Samples: max(len(points), witnesses)}
+	f := Finding{Status: Held, Observed: joinValues(got), Samples: max(len(points), livenessPoints)}
 	if slices.Equal(got, c.Want) {
-		return hidden(set, in, false, f, c.Of)
+		return checkGaps(set, in, false, f, c.Of)
 	}
 	f.Status = Broken
 	i := firstDifference(got, c.Want)
@@ -76,7 +76,7 @@ func (c Sequence) compare(set *series.Set, s *series.Series, in series.Interval,
 	for _, g := range set.GapsOf(s.Resources, in) {
 		// A missing value may have been lost in a gap, and an extra one may predate the window.
 		if !g.Lossless && isSubsequence(got, c.Want) || straddles(g, s, in) {
-			return doubt(f, g)
+			return inconclusiveForGap(f, g)
 		}
 	}
 	return f

@@ -16,14 +16,14 @@ import (
 // TrafficShare checks that requests are routed in proportion to the delivered weight. In each
 // segment of constant weight, the exact binomial interval of the version's share must contain the
 // weight. A weight of 0 or 100 tolerates no stray request.
-type Share struct {
-	Aim
+type TrafficShare struct {
+	RequestTarget
 	// Weight names the series of the version's delivered weight, in percent. Requests are ignored
 	// while a gap makes the weight uncertain.
 	Weight string
 	// TargetSeries name the series that show what the route's targets select. A change in one also
 	// starts a new segment, because it takes as long to propagate as a weight.
-	Also []string
+	TargetSeries []string
 	// Propagation is the time ignored at the start of each segment, while responses may still
 	// follow the old weight. PropagationBasis cites the source of that number.
 	Propagation      time.Duration
@@ -33,33 +33,33 @@ type Share struct {
 	Level float64
 	// Resolution is the deviation, in percentage points, that the total number of requests must be
 	// able to detect. It defaults to DefaultResolution.
-	Tell   float64
-	Window series.Window
+	Resolution float64
+	Window     series.Window
 }
 
 // DefaultResolution, in percentage points, distinguishes any two steps of a typical canary.
-const DefaultTell = 5
+const DefaultResolution = 5
 
-func (c Share) Series() []string { return append([]string{c.Weight}, c.Also...) }
+func (c TrafficShare) Series() []string { return append([]string{c.Weight}, c.TargetSeries...) }
 
-func (c Share) Predicted() string {
+func (c TrafficShare) Predicted() string {
 	return fmt.Sprintf("%s in proportion to %s, at %s", c.Version, c.Weight, percent(100*c.level()))
 }
 
-func (c Share) level() float64 { return orDefault(c.Level, DefaultLevel) }
+func (c TrafficShare) level() float64 { return orDefault(c.Level, DefaultLevel) }
 
-func orDefault(v, otherwise float64) float64 {
+func orDefault(v, fallback float64) float64 {
 	if v == 0 {
-		return otherwise
+		return fallback
 	}
 	return v
 }
 
 // segment is a period of constant weight with its request counts.
-type stretch struct {
+type segment struct {
 	point    series.Point
 	from, to time.Duration
-	aimed
+	targetCounts
 	// leftOut counts the requests scheduled while the weight was unknown.
 	leftOut int64
 	// level is the confidence level of this segment alone.
@@ -68,15 +68,15 @@ type stretch struct {
 	stray *series.Bin
 }
 
-func (c Share) Eval(set *series.Set) (Finding, error) {
-	s, in, less, err := view(set, c.Weight, c.Window)
-	if err != nil || less != nil {
-		return deref(less), err
+func (c TrafficShare) Eval(set *series.Set) (Finding, error) {
+	s, in, early, err := resolveSeries(set, c.Weight, c.Window)
+	if err != nil || early != nil {
+		return deref(early), err
 	}
-	if _, less := requests(set, c.Client, c.Window); less != nil {
-		return *less, nil
+	if _, early := resolveRequestWindow(set, c.Client, c.Window); early != nil {
+		return *early, nil
 	}
-	all, err := c.stretches(set, s, in)
+	all, err := c.segments(set, s, in)
 	if err != nil {
 		return Finding{}, err
 	}
@@ -87,38 +87,38 @@ func (c Share) Eval(set *series.Set) (Finding, error) {
 	if f.Status == Broken {
 		return f, nil // a gap cannot undo an observed violation
 	}
-	if need := c.needed(all); int64(f.Samples) < need {
-		f.Status, f.Why = Inconclusive, fmt.Sprintf("%d requests in all stretches together are too few: to tell a share that is off by %.6g points takes %d", f.Samples, c.tell(), need)
+	if need := c.requiredRequests(all); int64(f.Samples) < need {
+		f.Status, f.Why = Inconclusive, fmt.Sprintf("%d requests in all stretches together are too few: to tell a share that is off by %.6g points takes %d", f.Samples, c.resolution(), need)
 		return f, nil
 	}
-	return untold(set, c.Client, in, f), nil
+	return checkTrafficGaps(set, c.Client, in, f), nil
 }
 
 // segments splits the window at each weight change and counts the requests of each segment.
-func (c Share) stretches(set *series.Set, s *series.Series, in series.Interval) ([]stretch, error) {
-	var out []stretch
-	points, err := cuts(set, s, c.Also, in)
+func (c TrafficShare) segments(set *series.Set, s *series.Series, in series.Interval) ([]segment, error) {
+	var out []segment
+	points, err := splitPoints(set, s, c.TargetSeries, in)
 	if err != nil {
 		return nil, err
 	}
-	bins := counted(set.WholeBins(c.Client, in))
+	bins := reliableBins(set.WholeBins(c.Client, in))
 	for i, p := range points {
 		until := time.Duration(math.MaxInt64)
 		if i+1 < len(points) {
 			until = points[i+1].T
 		}
-		st := stretch{point: p, from: max(in.From, p.T), to: min(in.To, until)}
+		st := segment{point: p, from: max(in.From, p.T), to: min(in.To, until)}
 		if st.from < st.to {
 			c.count(set, s, bins, &st, until)
 			out = append(out, st)
 		}
 	}
-	return levelled(out, c.level()), nil
+	return assignLevels(out, c.level()), nil
 }
 
 // splitPoints returns a point with the current weight for every change of the weight or of one of
 // the other series.
-func cuts(set *series.Set, weight *series.Series, also []string, in series.Interval) ([]series.Point, error) {
+func splitPoints(set *series.Set, weight *series.Series, also []string, in series.Interval) ([]series.Point, error) {
 	until := series.Interval{To: max(in.To, set.End)}
 	points := weight.Changes(until)
 	out := slices.Clone(points)
@@ -139,7 +139,7 @@ func cuts(set *series.Set, weight *series.Series, also []string, in series.Inter
 
 // count sums the bins that lie entirely in the segment: their requests were scheduled after the
 // change had time to propagate and were sent before the next change.
-func (c Share) count(set *series.Set, s *series.Series, bins []series.Bin, st *stretch, until time.Duration) {
+func (c TrafficShare) count(set *series.Set, s *series.Series, bins []series.Bin, st *segment, until time.Duration) {
 	tally := series.NewTally()
 	for i := range bins {
 		b := &bins[i]
@@ -157,11 +157,11 @@ func (c Share) count(set *series.Set, s *series.Series, bins []series.Bin, st *s
 			st.stray = b
 		}
 	}
-	st.aimed = c.Aim.count(tally)
+	st.targetCounts = c.RequestTarget.count(tally)
 }
 
-func (c Share) strays(b *series.Bin, weight float64) bool {
-	one := c.Aim.count(series.Sum([]series.Bin{*b}))
+func (c TrafficShare) strays(b *series.Bin, weight float64) bool {
+	one := c.RequestTarget.count(series.Sum([]series.Bin{*b}))
 	return weight == 0 && one.k > 0 || weight == 100 && one.k+one.unknown < one.n
 }
 
@@ -181,7 +181,7 @@ func unknownWeight(set *series.Set, s *series.Series, in series.Interval, propag
 
 // assignLevels sets each segment's confidence level so that together they reach level. Weights of 0
 // and 100 cannot fail by chance, so they do not count as tests.
-func levelled(all []stretch, level float64) []stretch {
+func assignLevels(all []segment, level float64) []segment {
 	tests := 0
 	for _, st := range all {
 		if w := st.point.Value.Num; st.n > 0 && 0 < w && w < 100 {
@@ -194,13 +194,13 @@ func levelled(all []stretch, level float64) []stretch {
 	return all
 }
 
-func (st stretch) holds() bool {
+func (st segment) holds() bool {
 	low, high := st.interval(st.level)
 	share := st.point.Value.Num / 100
 	return low <= share && share <= high
 }
 
-func (c Share) finding(all []stretch) Finding {
+func (c TrafficShare) finding(all []segment) Finding {
 	f := Finding{Status: Held, Detail: c.table(all)}
 	var shares []string
 	var races, leftOut int64
@@ -227,31 +227,31 @@ func (c Share) finding(all []stretch) Finding {
 		}
 	}
 	f.Observed = strings.Join(shares, "; ")
-	if judged > mostShares {
+	if judged > maxInlineSegments {
 		f.Observed = fmt.Sprintf("in proportion in %d of %d stretches, %d requests", judged-off, judged, f.Samples)
 	}
 	if judged == 0 {
 		f.Observed = "-"
 	}
-	f.Observed += apart(races, "client races") + apart(leftOut, "requests left out while the weight was not known")
+	f.Observed += countSuffix(races, "client races") + countSuffix(leftOut, "requests left out while the weight was not known")
 	return f
 }
 
-func (c Share) why(st stretch, e Estimate) string {
+func (c TrafficShare) why(st segment, e ShareEstimate) string {
 	switch st.point.Value.Num {
 	case 0:
 		return fmt.Sprintf("%d of %d requests were for %s at a weight of 0 %%, which tolerates none", st.k, st.n, c.Version)
 	case 100:
 		return fmt.Sprintf("%d of %d requests were not for %s at a weight of 100 %%, which tolerates none", st.n-st.k-st.unknown, st.n, c.Version)
 	}
-	return fmt.Sprintf("at a weight of %s, %d of %d requests were for %s, %s (%s)", percent(st.point.Value.Num), e.K, e.N, c.Version, percent(e.Percent), e.between())
+	return fmt.Sprintf("at a weight of %s, %d of %d requests were for %s, %s (%s)", percent(st.point.Value.Num), e.K, e.N, c.Version, percent(e.Percent), e.formatInterval())
 }
 
 // maxInlineSegments is the maximum number of segments listed in the one-line summary. The detail
 // table lists all of them.
-const mostShares = 3
+const maxInlineSegments = 3
 
-func apart(n int64, what string) string {
+func countSuffix(n int64, what string) string {
 	if n == 0 {
 		return ""
 	}
@@ -259,7 +259,7 @@ func apart(n int64, what string) string {
 }
 
 // title returns the detail table's title, including which requests were ignored and why.
-func (c Share) title() string {
+func (c TrafficShare) title() string {
 	text := fmt.Sprintf("share of %s for each stretch of a constant weight, with binomial intervals at %s over all", c.Version, percent(100*c.level()))
 	if c.Propagation > 0 {
 		text += fmt.Sprintf("; %s after each change are left out", seconds(c.Propagation))
@@ -270,14 +270,14 @@ func (c Share) title() string {
 	return text
 }
 
-func (c Share) table(all []stretch) *Table {
+func (c TrafficShare) table(all []segment) *Table {
 	t := &Table{
 		Title: c.title(),
 		Head:  []string{"from", "for", "weight", "requests", "for " + c.Version, "target unknown", "client races", "share", "interval", "result"},
 	}
 	for _, st := range all {
 		e, result := st.estimate(st.level), "in proportion"
-		share, interval := percent(e.Percent), e.between()
+		share, interval := percent(e.Percent), e.formatInterval()
 		switch {
 		case st.n == 0:
 			share, interval, result = "-", "-", "no requests counted"
@@ -290,16 +290,16 @@ func (c Share) table(all []stretch) *Table {
 	return t
 }
 
-func (c Share) tell() float64 { return orDefault(c.Tell, DefaultTell) }
+func (c TrafficShare) resolution() float64 { return orDefault(c.Resolution, DefaultResolution) }
 
 // requiredRequests returns the total number of requests needed to reach the resolution at the most
 // demanding weight.
-func (c Share) needed(all []stretch) int64 {
+func (c TrafficShare) requiredRequests(all []segment) int64 {
 	need, known := int64(1), map[string]bool{}
 	for _, st := range all {
 		if key := strconv.FormatFloat(st.point.Value.Num, 'g', -1, 64); !known[key] {
 			known[key] = true
-			need = max(need, RequestsToTell(st.point.Value.Num, c.tell(), st.level))
+			need = max(need, RequiredSampleSize(st.point.Value.Num, c.resolution(), st.level))
 		}
 	}
 	return need
@@ -307,7 +307,7 @@ func (c Share) needed(all []stretch) int64 {
 
 // RequiredSampleSize returns how many requests are needed for the binomial interval of a share
 // equal to weight (in percent) to stay within the given percentage points of it.
-func RequestsToTell(weight, points, level float64) int64 {
+func RequiredSampleSize(weight, points, level float64) int64 {
 	p, d := weight/100, points/100
 	if !(d > 0) {
 		return math.MaxInt64

@@ -17,7 +17,7 @@ const (
 
 // starvationReason describes when the pod that hosted the run was CPU-starved during the script. It
 // returns "" if that never happened or the run was not in a pod.
-func starved(set *series.Set) string {
+func starvationReason(set *series.Set) string {
 	if len(set.Steps) == 0 {
 		return ""
 	}
@@ -41,12 +41,12 @@ const acceptLimit = time.Second
 
 // ExcuseSlowHost turns a broken finding into an inconclusive one if the host was too slow to accept
 // the proxies that connected during the interval.
-func Excused(f Finding, set *series.Set, in series.Interval) Finding {
-	if f.Status != Broken || set.Fleet == nil {
+func ExcuseSlowHost(f Finding, set *series.Set, in series.Interval) Finding {
+	if f.Status != Broken || set.Mesh == nil {
 		return f
 	}
 	var longest time.Duration
-	for _, a := range set.Fleet.Attempts {
+	for _, a := range set.Mesh.Attempts {
 		if in.Contains(a.From) {
 			longest = max(longest, a.Accepted-a.From)
 		}
@@ -54,5 +54,5 @@ func Excused(f Finding, set *series.Set, in series.Interval) Finding {
 	if longest <= acceptLimit {
 		return f
 	}
-	return Untold("the machine was too slow to tell, it took %.1f s to accept a connection: %s", longest.Seconds(), f.Why)
+	return Inconclusivef("the machine was too slow to tell, it took %.1f s to accept a connection: %s", longest.Seconds(), f.Why)
 }

@@ -3,15 +3,15 @@ package judge
 import "reckon.dev/reckon/harness/recording/series"
 
 // StepSucceeded checks that a step of the script ended without an error.
-type Done struct{ Step string }
+type StepSucceeded struct{ Step string }
 
-func (Done) Predicted() string { return "yes" }
-func (Done) Series() []string  { return nil }
+func (StepSucceeded) Predicted() string { return "yes" }
+func (StepSucceeded) Series() []string  { return nil }
 
-func (c Done) Eval(set *series.Set) (Finding, error) {
+func (c StepSucceeded) Eval(set *series.Set) (Finding, error) {
 	step := set.Step(c.Step)
 	if step == nil || !step.Ended {
-		return Untold("the script did not reach the end of %q", c.Step), nil
+		return Inconclusivef("the script did not reach the end of %q", c.Step), nil
 	}
 	at := step.End
 	if step.Error != "" {

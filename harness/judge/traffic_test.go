@@ -19,18 +19,18 @@ import (
 )
 
 // canary selects the requests that these tests count.
-var canary = judge.Aim{Client: "grpc", Version: "v2", Targets: []string{"canary"}}
+var canary = judge.RequestTarget{Client: "grpc", Version: "v2", Targets: []string{"canary"}}
 
 // delivered defines the series of the delivered weight.
-var delivered = series.Definition{Name: "w", Sample: &series.FromSample{Series: "w", Resource: recording.Delivered}}
+var delivered = series.Definition{Name: "w", Sample: &series.FromSample{Series: "w", Resource: recording.DeliveredResource}}
 
 // rollout simulates a client's requests in 100 ms bins of n requests, with a weight that changes
 // every second. share returns the fraction that v2 serves at a weight.
 func rollout(t testing.TB, rng *rand.Rand, weights []int, n int64, share func(weight int) float64) *series.Set {
 	t.Helper()
-	var facts []recording.Fact
+	var facts []recording.Record
 	for i, w := range weights {
-		facts = append(facts, recording.Fact{T: int64(secs(float64(i))), Sample: &recording.Sample{Series: "w", Value: float64(w), AtNS: int64(secs(float64(i))) + 1}})
+		facts = append(facts, recording.Record{T: int64(secs(float64(i))), Sample: &recording.Sample{Series: "w", Value: float64(w), AtNS: int64(secs(float64(i))) + 1}})
 		for j := range 10 {
 			k := int64(0)
 			for range n {
@@ -39,19 +39,19 @@ func rollout(t testing.TB, rng *rand.Rand, weights []int, n int64, share func(we
 				}
 			}
 			from := secs(float64(i) + float64(j)/10)
-			facts = append(facts, recording.Fact{T: int64(from + 100*time.Millisecond), Traffic: &recording.Traffic{
+			facts = append(facts, recording.Record{T: int64(from + 100*time.Millisecond), Traffic: &recording.Traffic{
 				Client: "grpc", Seq: int64(10*i + j), FromNS: int64(from), ToNS: int64(from + 100*time.Millisecond), Due: n,
-				Answers: []recording.Answer{{Version: "v1", Pod: "a", N: n - k}, {Version: "v2", Pod: "b", N: k}},
+				Answers: []recording.PodResponses{{Version: "v1", Pod: "a", N: n - k}, {Version: "v2", Pod: "b", N: k}},
 			}})
 		}
 	}
 	return readFacts(t, facts, secs(float64(len(weights))), delivered)
 }
 
-func readFacts(t testing.TB, facts []recording.Fact, end time.Duration, defs ...series.Definition) *series.Set {
+func readFacts(t testing.TB, facts []recording.Record, end time.Duration, defs ...series.Definition) *series.Set {
 	t.Helper()
-	slices.SortStableFunc(facts, func(a, b recording.Fact) int { return int(a.T - b.T) })
-	set, err := series.Read(recordingtest.Of(t, end, facts...), defs)
+	slices.SortStableFunc(facts, func(a, b recording.Record) int { return int(a.T - b.T) })
+	set, err := series.Read(recordingtest.NewReader(t, end, facts...), defs)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +71,7 @@ func inProportion(weight int) float64 { return float64(weight) / 100 }
 
 // At a confidence level of 90 %, about 40 of 400 correct rollouts may break the claim. The
 // probability of 60 is below 1e-3 even if each breaks with the full 10 %. The seed is fixed.
-func TestShareRarelyBreaksOnTheTrueShare(t *testing.T) {
+func TestTrafficShareFalseAlarmRate(t *testing.T) {
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(1, 2))
 	broken := 0
@@ -81,7 +81,7 @@ func TestShareRarelyBreaksOnTheTrueShare(t *testing.T) {
 			weights = append(weights, rng.IntN(101))
 		}
 		set := rollout(t, rng, weights, 1+rng.Int64N(60), inProportion)
-		if eval(t, judge.Share{Aim: canary, Weight: "w", Level: 0.9, Tell: 100}, set).Status == judge.Broken {
+		if eval(t, judge.TrafficShare{RequestTarget: canary, Weight: "w", Level: 0.9, Resolution: 100}, set).Status == judge.Broken {
 			broken++
 		}
 	}
@@ -91,7 +91,7 @@ func TestShareRarelyBreaksOnTheTrueShare(t *testing.T) {
 }
 
 // With twice the required sample size, a deviation of twice the resolution must break the claim.
-func TestShareBreaksOnAShareThatIsOff(t *testing.T) {
+func TestTrafficShareDetectsDeviation(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		points := float64(rapid.IntRange(3, 10).Draw(rt, "points"))
@@ -100,49 +100,49 @@ func TestShareBreaksOnAShareThatIsOff(t *testing.T) {
 		if off > 100 || rapid.Bool().Draw(rt, "below") && float64(weight) >= 2*points {
 			off = float64(weight) - 2*points
 		}
-		n := 2 * judge.RequestsToTell(float64(weight), points, judge.DefaultLevel) / 10
+		n := 2 * judge.RequiredSampleSize(float64(weight), points, judge.DefaultLevel) / 10
 		rng := rand.New(rand.NewPCG(rapid.Uint64().Draw(rt, "seed"), 0))
 		set := rollout(t, rng, []int{weight}, n+1, func(int) float64 { return off / 100 })
-		if f := eval(t, judge.Share{Aim: canary, Weight: "w", Tell: points}, set); f.Status != judge.Broken {
+		if f := eval(t, judge.TrafficShare{RequestTarget: canary, Weight: "w", Resolution: points}, set); f.Status != judge.Broken {
 			rt.Errorf("a share of %g %% at a weight of %d is %s: %s", off, weight, f.Status, f.Observed)
 		}
 	})
 }
 
-func TestRequestsToTellReachJustThatFar(t *testing.T) {
+func TestRequiredSampleSizeIsMinimal(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		weight, points float64
 		want           int64
 	}{{0, 5, 149}, {100, 5, 149}, {20, 5, 791}, {50, 5, 1083}, {50, 0.5, 108_333}, {5, 5, 358}} {
-		got := judge.RequestsToTell(c.weight, c.points, judge.DefaultLevel)
+		got := judge.RequiredSampleSize(c.weight, c.points, judge.DefaultLevel)
 		if got < c.want-c.want/50-2 || got > c.want+c.want/50+2 {
 			t.Errorf("%g points at %g %% take %d requests, want about %d", c.points, c.weight, got, c.want)
 		}
 	}
 }
 
-func TestNoNumberOfRequestsTellsNothingApart(t *testing.T) {
+func TestZeroResolutionIsUnreachable(t *testing.T) {
 	t.Parallel()
-	if got := judge.RequestsToTell(50, 0, judge.DefaultLevel); got != math.MaxInt64 {
+	if got := judge.RequiredSampleSize(50, 0, judge.DefaultLevel); got != math.MaxInt64 {
 		t.Errorf("got %d", got)
 	}
 }
 
 // The many sliding windows share one confidence level, so false alarms stay rare.
-func TestAgreeRarelyBreaksOnTrueShares(t *testing.T) {
+func TestWeightAgreementFalseAlarmRate(t *testing.T) {
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(3, 4))
 	for range 100 {
 		set := rollout(t, rng, []int{0, 5, 5, 40, 40, 80, 100, 100}, 30, inProportion)
-		check := judge.Agree{Aim: canary, Delivered: "w", Limits: judge.Limits{}}
+		check := judge.WeightAgreement{RequestTarget: canary, Delivered: "w", Limits: judge.LagLimits{}}
 		if f := eval(t, check, set); f.Status == judge.Broken {
 			t.Fatalf("%s: %+v", f.Why, f.Disagreements)
 		}
 	}
 }
 
-func TestAgreeFindsHowLongAnswersLag(t *testing.T) {
+func TestWeightAgreementMeasuresResponseLag(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		from, to := rapid.SampledFrom([]int{0, 20, 100}).Draw(rt, "from"), rapid.SampledFrom([]int{60, 50}).Draw(rt, "to")
@@ -156,7 +156,7 @@ func TestAgreeFindsHowLongAnswersLag(t *testing.T) {
 			}
 			return float64(w) / 100
 		})
-		f := eval(t, judge.Agree{Aim: canary, Delivered: "w", Limits: judge.Limits{Answer: 500 * time.Millisecond}}, set)
+		f := eval(t, judge.WeightAgreement{RequestTarget: canary, Delivered: "w", Limits: judge.LagLimits{Answer: 500 * time.Millisecond}}, set)
 		if len(f.Disagreements) != 1 || f.Status != judge.Broken {
 			rt.Fatalf("%s, %+v", f.Observed, f.Disagreements)
 		}
@@ -168,7 +168,7 @@ func TestAgreeFindsHowLongAnswersLag(t *testing.T) {
 	})
 }
 
-func TestMeasuresTellOfPeriods(t *testing.T) {
+func TestMeasuresReportPeriods(t *testing.T) {
 	t.Parallel()
 	set := corpusSet(t,
 		"state pods 3@0.5 1@4 3@6", "delivered w 0@0.1 20@5 100@8",
@@ -178,7 +178,7 @@ func TestMeasuresTellOfPeriods(t *testing.T) {
 	window := series.Window{From: "drill", To: "drill"}
 	short := judge.Cond{Series: "pods", Op: judge.Less, Value: series.Number(3)}
 	m := judge.Measure{
-		Title: "requests", Client: "grpc", Busiest: 1,
+		Title: "requests", Client: "grpc", TopPods: 1,
 		Periods: []judge.Period{
 			{Name: "drill", Window: window},
 			{Name: "while pods are missing", While: []judge.Cond{short}, Window: window},
@@ -204,7 +204,7 @@ to the end: 11 s, 2200 due, 2160 answered, 40 failed [{overloaded 36} {client-ra
 to the first answer: 1 of 2 changes, 1.5 to 1.5 (1.5), error 0.614: 1 change at neither 0 nor 100 % before: no single answer shows them
 from the pods to the weight: 0 of 2 changes, 0 to 0 (0), error 0: nothing to measure
 `
-	if diff := cmp.Diff(want, tell(v.Measures[0])); diff != "" {
+	if diff := cmp.Diff(want, formatMeasure(v.Measures[0])); diff != "" {
 		t.Error(diff)
 	}
 	m.Periods[1].While[0].Series = "no such"
@@ -216,13 +216,13 @@ from the pods to the weight: 0 of 2 changes, 0 to 0 (0), error 0: nothing to mea
 	}
 }
 
-func tell(m judge.MeasureResult) string {
+func formatMeasure(m judge.MeasureResult) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n", m.Client)
 	for _, p := range m.Periods {
-		fmt.Fprintf(&b, "%s: %g s, %d due, %d answered, %d failed %v ", p.Name, p.Seconds, p.Due, p.Answered, p.Failed, p.Causes)
+		fmt.Fprintf(&b, "%s: %g s, %d due, %d answered, %d failed %v ", p.Name, p.Seconds, p.Due, p.Served, p.Failed, p.Causes)
 		for _, v := range p.Versions {
-			fmt.Fprintf(&b, "%s: %s ", v.Version, v.Estimate)
+			fmt.Fprintf(&b, "%s: %s ", v.Version, v.ShareEstimate)
 		}
 		if p.Latency != nil {
 			fmt.Fprintf(&b, "p99 %g of %d ", p.Latency.P99, p.Latency.N)
@@ -250,8 +250,8 @@ func TestDisagreementsAndDetailsReachTheVerdict(t *testing.T) {
 	set := corpusSet(t, "state vs 0@1 20@5", "delivered w 0@1 20@9", "requests grpc 2..9 every 0.1 v1=100", "requests grpc 9..14 every 0.1 v1=80 v2=20", "step drill 3..13", "end 14")
 	window := series.Window{From: "drill", To: "drill"}
 	v, err := judge.Judge(recording.Header{}, judge.Prediction{Claims: []judge.Claim{
-		{ID: "weights-agree", Check: judge.Agree{Aim: canary, Stored: "vs", Delivered: "w", Limits: judge.Limits{Deliver: time.Second, Answer: time.Second}, Window: window}},
-		{ID: "shares", Check: judge.Share{Aim: canary, Weight: "w", Propagation: 200 * time.Millisecond, PropagationBasis: "measured", Window: window}},
+		{ID: "weights-agree", Check: judge.WeightAgreement{RequestTarget: canary, Stored: "vs", Delivered: "w", Limits: judge.LagLimits{Deliver: time.Second, Answer: time.Second}, Window: window}},
+		{ID: "shares", Check: judge.TrafficShare{RequestTarget: canary, Weight: "w", Propagation: 200 * time.Millisecond, PropagationBasis: "measured", Window: window}},
 	}}, set, judge.Gate{})
 	if err != nil {
 		t.Fatal(err)
@@ -268,15 +268,15 @@ func TestDisagreementsAndDetailsReachTheVerdict(t *testing.T) {
 func TestPredictionsOfTrafficReadWell(t *testing.T) {
 	t.Parallel()
 	for want, c := range map[string]judge.Check{
-		"v2 in proportion to w, at 99.9 %":          judge.Share{Aim: canary, Weight: "w", Propagation: 500 * time.Millisecond, PropagationBasis: "measured"},
-		"0 failed":                                  judge.Lost("grpc", series.Window{}),
-		"0 failed of reset, refused":                judge.Lost("grpc", series.Window{}, recording.Reset, recording.Refused),
-		"at least 5 answered by v2":                 judge.Requests{Client: "grpc", Count: judge.Answered, Versions: []string{"v2"}, Min: 5, Max: judge.Unlimited},
-		"at most 5 failed":                          judge.Requests{Client: "grpc", Count: judge.Failed, Max: 5},
-		"2 to 5 due":                                judge.Requests{Client: "grpc", Count: judge.Due, Min: 2, Max: 5},
+		"v2 in proportion to w, at 99.9 %":          judge.TrafficShare{RequestTarget: canary, Weight: "w", Propagation: 500 * time.Millisecond, PropagationBasis: "measured"},
+		"0 failed":                                  judge.NoFailures("grpc", series.Window{}),
+		"0 failed of reset, refused":                judge.NoFailures("grpc", series.Window{}, recording.Reset, recording.Refused),
+		"at least 5 answered by v2":                 judge.Requests{Client: "grpc", Count: judge.RequestsServed, Versions: []string{"v2"}, Min: 5, Max: judge.Unlimited},
+		"at most 5 failed":                          judge.Requests{Client: "grpc", Count: judge.RequestsFailed, Max: 5},
+		"2 to 5 due":                                judge.Requests{Client: "grpc", Count: judge.RequestsDue, Min: 2, Max: 5},
 		"each change of a reaches b within 1.000 s": judge.Propagated{From: "a", To: "b", Within: time.Second},
-		"agree, but for 0.500 s (writing), 1.000 s (delivery) and 2.000 s (answers), or explained": judge.Agree{
-			Limits: judge.Limits{Write: 500 * time.Millisecond, Deliver: time.Second, Answer: 2 * time.Second}},
+		"agree, but for 0.500 s (writing), 1.000 s (delivery) and 2.000 s (answers), or explained": judge.WeightAgreement{
+			Limits: judge.LagLimits{Write: 500 * time.Millisecond, Deliver: time.Second, Answer: 2 * time.Second}},
 	} {
 		if got := c.Predicted(); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)

@@ -140,7 +140,7 @@ func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdic
 }
 
 // UnreadableVerdict returns the invalid verdict of a run whose recording cannot be read.
-func Unreadable(h recording.Header, why string) Verdict {
+func UnreadableVerdict(h recording.Header, why string) Verdict {
 	return Verdict{
 		Format: VerdictFormat, RunID: h.RunID, Drill: h.Drill, Cell: h.Cell, Repetition: h.Repetition, Scenario: h.Scenario,
 		Outcome: Invalid, Reasons: []string{why}, Components: h.Components, Cluster: h.Cluster,
@@ -161,7 +161,7 @@ func (v *Verdict) decide(set *series.Set) {
 		v.Stopped = !slices.ContainsFunc(set.Faults, func(f series.Fault) bool { return f.What != recording.FaultStop })
 	case len(broken) > 0:
 		v.Outcome, v.Reasons = Fail, broken
-		if why := starved(set); why != "" {
+		if why := starvationReason(set); why != "" {
 			v.Outcome, v.Reasons = Invalid, append([]string{why}, broken...)
 		}
 	case len(v.Claims) == 0:
@@ -197,16 +197,16 @@ func (v *Verdict) count() (broken, unclear []string) {
 var ErrNotFinite = errors.New("not a finite number")
 
 func (g Guard) eval(set *series.Set) (GuardResult, error) {
-	r, err := g.limit(set)
+	r, err := g.evalLimit(set)
 	if g.Client != "" && err == nil {
-		g.punctual(set, &r)
+		g.checkPunctuality(set, &r)
 	}
 	return r, err
 }
 
 // checkPunctuality notes how many bins the client sent late. It makes the result inconclusive if
 // more than half were late.
-func (g Guard) punctual(set *series.Set, r *GuardResult) {
+func (g Guard) checkPunctuality(set *series.Set, r *GuardResult) {
 	in, ok := set.Resolve(g.Window)
 	if !ok {
 		return
@@ -214,7 +214,7 @@ func (g Guard) punctual(set *series.Set, r *GuardResult) {
 	bins := set.WholeBins(g.Client, in)
 	late, most := 0, time.Duration(0)
 	for i := range bins {
-		if most = max(most, bins[i].Late()); !series.Punctual(bins, i) {
+		if most = max(most, bins[i].Late()); !series.IsOnTime(bins, i) {
 			late++
 		}
 	}
@@ -228,18 +228,18 @@ func (g Guard) punctual(set *series.Set, r *GuardResult) {
 	}
 }
 
-func (g Guard) limit(set *series.Set) (GuardResult, error) {
+func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
 	r := GuardResult{ID: g.ID, Sentence: g.Sentence, Basis: g.Basis, Series: g.Series, Limit: g.Limit, Expected: g.Expected, Status: Held}
 	if !finite(g.Limit) || g.Expected != nil && !finite(*g.Expected) {
 		return r, fmt.Errorf("limit or expected value: %w", ErrNotFinite)
 	}
-	s, in, less, err := view(set, g.Series, g.Window)
+	s, in, early, err := resolveSeries(set, g.Series, g.Window)
 	if err != nil {
 		return r, err
 	}
 	r.Unit = s.Unit
-	if less != nil {
-		r.Status, r.Why = Inconclusive, less.Why
+	if early != nil {
+		r.Status, r.Why = Inconclusive, early.Why
 		return r, nil
 	}
 	states, err := set.Join(in, g.Series)
@@ -255,24 +255,24 @@ func (g Guard) limit(set *series.Set) (GuardResult, error) {
 	r.Worst, r.AboveSec, r.Samples = &value, round(tooLong), len(states)
 	r.AtSec, r.Objects = roundPtr(&worst.T), distinctRefs(worst.Points)
 	if value <= g.Limit {
-		f := hidden(set, in, false, Finding{Status: Held}, g.Series)
+		f := checkGaps(set, in, false, Finding{Status: Held}, g.Series)
 		r.Status, r.Why = f.Status, f.Why
 		return r, nil
 	}
 	r.Status = Broken
 	r.Why = fmt.Sprintf("%s reached %.4g, the limit is %.4g", g.Series, value, g.Limit)
-	if _, gap := certain(set, s, in, above(states, g.Limit)); gap != nil {
-		r.Status, r.Why = Inconclusive, fmt.Sprintf("%s, so that nobody can tell whether the limit was passed", cut(*gap))
+	if _, gap := firstCertain(set, s, in, above(states, g.Limit)); gap != nil {
+		r.Status, r.Why = Inconclusive, fmt.Sprintf("%s, so that nobody can tell whether the limit was passed", describeGap(*gap))
 		return r, nil
 	}
 	for _, gap := range set.GapsOf(s.Resources, in) {
-		r.Notes = append(r.Notes, cut(gap)+": the time above the limit is uncertain by as much")
+		r.Notes = append(r.Notes, describeGap(gap)+": the time above the limit is uncertain by as much")
 	}
 	return r, nil
 }
 
 // above returns the points that exceed the limit.
-func above(states []series.Joint, limit float64) []series.Point {
+func above(states []series.JointState, limit float64) []series.Point {
 	var out []series.Point
 	for _, st := range states {
 		if p := st.Points[0]; p.Value.Num > limit {
@@ -283,7 +283,7 @@ func above(states []series.Joint, limit float64) []series.Point {
 }
 
 // worstOf returns the first state with the highest value and the total time above the limit.
-func worstOf(states []series.Joint, limit float64) (worst series.Joint, above time.Duration) {
+func worstOf(states []series.JointState, limit float64) (worst series.JointState, above time.Duration) {
 	for i, st := range states {
 		value := st.Points[0].Value.Num
 		if i == 0 || value > worst.Points[0].Value.Num {

@@ -11,19 +11,19 @@ import (
 // VirtualService, the route that istiod delivered, and the share of responses. Each hop may lag
 // behind the previous one by its limit. A longer disagreement breaks the claim unless the recording
 // explains it.
-type Agree struct {
-	Aim
+type WeightAgreement struct {
+	RequestTarget
 	// Status, Stored and Delivered name the weight's series, in percent, for the Rollout status,
 	// the VirtualService and istiod. An empty name skips that hop.
 	Status, Stored, Delivered string
 	// Intended names the series that responses are compared with, in percent. It defaults to
 	// Delivered. Set it if other routes also reach the version, as when a canary has become stable.
-	Meant string
+	Intended string
 	// TargetSeries name the series that show what the route's targets select. Responses may also
 	// lag behind a change in one of these.
-	Also []string
+	TargetSeries []string
 	// Limits sets how long each pair of adjacent hops may disagree.
-	Limits Limits
+	Limits LagLimits
 	// Over is the sliding window in which a share is counted; the default is 1 s. For weights
 	// between 0 and 100 it is also the time resolution of a disagreement.
 	Over time.Duration
@@ -38,7 +38,7 @@ type Agree struct {
 
 // LagLimits holds the maximum lag of each hop: from the Rollout status to the VirtualService
 // (Write), from there to istiod's clients (Deliver), and from there to responses (Answer).
-type Limits struct{ Write, Deliver, Answer time.Duration }
+type LagLimits struct{ Write, Deliver, Answer time.Duration }
 
 // Disagreement is a period in which two adjacent hops had different weights for longer than their
 // limit. The weights are those at its start; Served covers the whole period.
@@ -56,9 +56,9 @@ type Disagreement struct {
 	Stored    *float64 `json:"stored,omitempty"`
 	Delivered *float64 `json:"delivered,omitempty"`
 	// Intended is the share that the version should get, if it is not Delivered.
-	Meant    *float64  `json:"meant,omitempty"`
-	Answered *Estimate `json:"answered,omitempty"`
-	Cause    string    `json:"cause"`
+	Intended *float64       `json:"meant,omitempty"`
+	Served   *ShareEstimate `json:"answered,omitempty"`
+	Cause    string         `json:"cause"`
 	// Explained reports whether the recording shows the cause.
 	Explained bool `json:"explained"`
 
@@ -70,56 +70,56 @@ const Unexplained = "unexplained"
 
 // Values of Disagreement.Between.
 const (
-	StatusStored      = "status and VirtualService"
-	StoredDelivered   = "VirtualService and istiod"
-	DeliveredAnswered = "istiod and answers"
+	BetweenStatusAndStored    = "status and VirtualService"
+	BetweenStoredAndDelivered = "VirtualService and istiod"
+	BetweenDeliveredAndServed = "istiod and answers"
 )
 
-func (c Agree) Series() []string {
+func (c WeightAgreement) Series() []string {
 	var out []string
-	for _, name := range []string{c.Status, c.Stored, c.Delivered, c.Meant} {
+	for _, name := range []string{c.Status, c.Stored, c.Delivered, c.Intended} {
 		if name != "" {
 			out = append(out, name)
 		}
 	}
-	out = append(out, c.Also...)
+	out = append(out, c.TargetSeries...)
 	if c.Resolvable != nil {
 		out = append(out, c.Resolvable.Series)
 	}
 	return out
 }
 
-func (c Agree) meant() string {
-	if c.Meant != "" {
-		return c.Meant
+func (c WeightAgreement) intendedSeries() string {
+	if c.Intended != "" {
+		return c.Intended
 	}
 	return c.Delivered
 }
 
-func (c Agree) Predicted() string {
+func (c WeightAgreement) Predicted() string {
 	return fmt.Sprintf("agree, but for %s (writing), %s (delivery) and %s (answers), or explained",
 		seconds(c.Limits.Write), seconds(c.Limits.Deliver), seconds(c.Limits.Answer))
 }
 
-func (c Agree) Eval(set *series.Set) (Finding, error) {
+func (c WeightAgreement) Eval(set *series.Set) (Finding, error) {
 	for _, name := range c.Series() {
-		if _, _, less, err := view(set, name, c.Window); err != nil || less != nil {
-			return deref(less), err
+		if _, _, early, err := resolveSeries(set, name, c.Window); err != nil || early != nil {
+			return deref(early), err
 		}
 	}
-	in, less := requests(set, c.Client, c.Window)
-	if less != nil {
-		return *less, nil
+	in, early := resolveRequestWindow(set, c.Client, c.Window)
+	if early != nil {
+		return *early, nil
 	}
-	w := &weights{Agree: c, set: set, in: in}
-	if err := w.pair(c.Status, c.Stored, StatusStored, c.Limits.Write, w.unwritten); err != nil {
+	w := &agreementEvaluator{WeightAgreement: c, set: set, in: in}
+	if err := w.comparePair(c.Status, c.Stored, BetweenStatusAndStored, c.Limits.Write, w.unwrittenCause); err != nil {
 		return Finding{}, err
 	}
-	if err := w.pair(c.Stored, c.Delivered, StoredDelivered, c.Limits.Deliver, w.undelivered); err != nil {
+	if err := w.comparePair(c.Stored, c.Delivered, BetweenStoredAndDelivered, c.Limits.Deliver, w.undeliveredCause); err != nil {
 		return Finding{}, err
 	}
-	if c.meant() != "" {
-		if err := w.answers(); err != nil {
+	if c.intendedSeries() != "" {
+		if err := w.compareResponses(); err != nil {
 			return Finding{}, err
 		}
 	}
@@ -127,8 +127,8 @@ func (c Agree) Eval(set *series.Set) (Finding, error) {
 }
 
 // agreementEvaluator holds the state of one WeightAgreement evaluation.
-type weights struct {
-	Agree
+type agreementEvaluator struct {
+	WeightAgreement
 	set *series.Set
 	in  series.Interval
 	out []Disagreement
@@ -137,7 +137,7 @@ type weights struct {
 	due     int64
 }
 
-func (w *weights) finding() Finding {
+func (w *agreementEvaluator) finding() Finding {
 	f := Finding{Status: Held, Observed: fmt.Sprintf("agree throughout, %d requests", w.due), Samples: int(w.due)}
 	sortByTime(w.out)
 	f.Disagreements = w.out
@@ -157,16 +157,16 @@ func (w *weights) finding() Finding {
 	if unexplained > 0 {
 		return f // a watch gap would have been reported as the cause, so none overlaps
 	}
-	if w.windows == 0 && w.meant() != "" {
+	if w.windows == 0 && w.intendedSeries() != "" {
 		return inconclusive(int(w.due), "no requests of client %s at a weight that is known", w.Client)
 	}
-	f = hidden(w.set, w.in, false, f, w.stored()...)
-	return untold(w.set, w.Client, w.in, f)
+	f = checkGaps(w.set, w.in, false, f, w.storedSeries()...)
+	return checkTrafficGaps(w.set, w.Client, w.in, f)
 }
 
 // storedSeries returns the series whose watch gaps can hide a disagreement. It omits Delivered: an
 // outage of the istiod stream causes a disagreement and hides none.
-func (w *weights) stored() []string {
+func (w *agreementEvaluator) storedSeries() []string {
 	var out []string
 	for _, name := range []string{w.Status, w.Stored} {
 		if name != "" {
@@ -184,7 +184,7 @@ func disagreementCount(n int) string {
 }
 
 // comparePair records each period in which series a and b differ for longer than limit.
-func (w *weights) pair(a, b, between string, limit time.Duration, cause func(series.Interval, []series.Joint) string) error {
+func (w *agreementEvaluator) comparePair(a, b, between string, limit time.Duration, cause func(series.Interval, []series.JointState) string) error {
 	if a == "" || b == "" {
 		return nil
 	}
@@ -209,16 +209,16 @@ func (w *weights) pair(a, b, between string, limit time.Duration, cause func(ser
 	return nil
 }
 
-func (w *weights) add(between string, at series.Interval, cause string, answered *Estimate) {
+func (w *agreementEvaluator) add(between string, at series.Interval, cause string, answered *ShareEstimate) {
 	w.out = append(w.out, Disagreement{
 		Between: between, FromSec: round(at.From), ForSec: round(at.To - at.From), Ongoing: at.To >= w.in.To,
-		Status: w.weight(w.Status, at.From), Stored: w.weight(w.Stored, at.From), Delivered: w.weight(w.Delivered, at.From), Meant: w.weight(w.Meant, at.From),
-		Answered: answered, Cause: cause, Explained: cause != Unexplained, at: at,
+		Status: w.weightAt(w.Status, at.From), Stored: w.weightAt(w.Stored, at.From), Delivered: w.weightAt(w.Delivered, at.From), Intended: w.weightAt(w.Intended, at.From),
+		Served: answered, Cause: cause, Explained: cause != Unexplained, at: at,
 	})
 }
 
 // weightAt returns the value of a series at a time, or nil if it has none.
-func (w *weights) weight(name string, at time.Duration) *float64 {
+func (w *agreementEvaluator) weightAt(name string, at time.Duration) *float64 {
 	if name == "" {
 		return nil
 	}
@@ -234,7 +234,7 @@ func (w *weights) weight(name string, at time.Duration) *float64 {
 }
 
 // firstGap returns the series' first gap in the interval, or nil.
-func (w *weights) gap(name string, at series.Interval) *series.Gap {
+func (w *agreementEvaluator) firstGap(name string, at series.Interval) *series.Gap {
 	s, err := w.set.Get(name)
 	if err != nil {
 		return nil
@@ -246,9 +246,9 @@ func (w *weights) gap(name string, at series.Interval) *series.Gap {
 }
 
 // watchGapCause returns the cause to report if the recorder's own watch was interrupted, or "".
-func (w *weights) notSeen(at series.Interval, names ...string) string {
+func (w *agreementEvaluator) watchGapCause(at series.Interval, names ...string) string {
 	for _, name := range names {
-		if g := w.gap(name, at); g != nil {
+		if g := w.firstGap(name, at); g != nil {
 			return fmt.Sprintf("not known: the %s was cut for %s", g.Source(), seconds(g.To-g.From))
 		}
 	}
@@ -256,8 +256,8 @@ func (w *weights) notSeen(at series.Interval, names ...string) string {
 }
 
 // unwrittenCause explains why the VirtualService differs from the Rollout status.
-func (w *weights) unwritten(at series.Interval, states []series.Joint) string {
-	if why := w.notSeen(at, w.Status, w.Stored); why != "" {
+func (w *agreementEvaluator) unwrittenCause(at series.Interval, states []series.JointState) string {
+	if why := w.watchGapCause(at, w.Status, w.Stored); why != "" {
 		return why
 	}
 	status, stored := states[0].Points[0], states[0].Points[1]
@@ -276,11 +276,11 @@ func newer(a, b series.Point) bool {
 }
 
 // undeliveredCause explains why the delivered weight differs from the stored one.
-func (w *weights) undelivered(at series.Interval, states []series.Joint) string {
-	if why := w.notSeen(at, w.Stored); why != "" {
+func (w *agreementEvaluator) undeliveredCause(at series.Interval, states []series.JointState) string {
+	if why := w.watchGapCause(at, w.Stored); why != "" {
 		return why
 	}
-	if g := w.gap(w.Delivered, at); g != nil {
+	if g := w.firstGap(w.Delivered, at); g != nil {
 		return fmt.Sprintf("not delivered: stream from istiod was down for %s", seconds(g.To-g.From))
 	}
 	if newer(states[0].Points[1], states[0].Points[0]) {
@@ -300,7 +300,7 @@ func (w *weights) undelivered(at series.Interval, states []series.Joint) string 
 }
 
 // wasStored reports whether the VirtualService had weight v at or before the given time.
-func (w *weights) wasStored(v series.Value, before time.Duration) bool {
+func (w *agreementEvaluator) wasStored(v series.Value, before time.Duration) bool {
 	s, err := w.set.Get(w.Stored)
 	if err != nil {
 		return false

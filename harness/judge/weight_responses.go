@@ -25,8 +25,8 @@ type phase struct {
 // compareResponses records each period in which the version's share of responses differs from the
 // intended weight for longer than the limit. The share is relative to all scheduled requests, so
 // failed requests lower it.
-func (w *weights) answers() error {
-	s, err := w.set.Get(w.meant())
+func (w *agreementEvaluator) compareResponses() error {
+	s, err := w.set.Get(w.intendedSeries())
 	if err != nil {
 		return err
 	}
@@ -45,7 +45,7 @@ func (w *weights) answers() error {
 	level := 1 - (1-orDefault(w.Level, DefaultLevel))/float64(max(tests, 1))
 	var runs []series.Interval
 	for _, p := range phases {
-		for _, r := range p.runs(w.Aim, level, w.over()) {
+		for _, r := range p.mismatches(w.RequestTarget, level, w.slidingWindow()) {
 			if n := len(runs); n > 0 && runs[n-1].To == r.From {
 				runs[n-1].To = r.To // merge adjacent mismatches
 				continue
@@ -54,12 +54,12 @@ func (w *weights) answers() error {
 		}
 	}
 	for _, r := range runs {
-		w.run(r, phases, level)
+		w.recordMismatch(r, phases, level)
 	}
 	return nil
 }
 
-func (w *weights) over() time.Duration {
+func (w *agreementEvaluator) slidingWindow() time.Duration {
 	if w.Over == 0 {
 		return time.Second
 	}
@@ -68,9 +68,9 @@ func (w *weights) over() time.Duration {
 
 // phases splits the window wherever the intended weight changes. It drops bins that span a change
 // or in which the weight is unknown.
-func (w *weights) phases(s *series.Series) ([]phase, error) {
-	bins := counted(w.set.WholeBins(w.Client, w.in))
-	points, err := cuts(w.set, s, w.Also, w.in)
+func (w *agreementEvaluator) phases(s *series.Series) ([]phase, error) {
+	bins := reliableBins(w.set.WholeBins(w.Client, w.in))
+	points, err := splitPoints(w.set, s, w.TargetSeries, w.in)
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +99,7 @@ func (w *weights) phases(s *series.Series) ([]phase, error) {
 // mismatches returns the periods in which the sliding window disagrees with the weight. A period
 // starts at the bin that made the window disagree, or at the start of the phase if no window has
 // agreed yet. It ends at the start of the longest window that agrees again.
-func (p phase) runs(aim Aim, level float64, over time.Duration) []series.Interval {
+func (p phase) mismatches(aim RequestTarget, level float64, over time.Duration) []series.Interval {
 	var out []series.Interval
 	open, oldest, sums := false, 0, p.sums(aim)
 	for i := range p.bins {
@@ -135,15 +135,15 @@ func (p phase) runs(aim Aim, level float64, over time.Duration) []series.Interva
 
 // prefixSums holds cumulative counts of a version's responses and of scheduled requests, so that
 // any range of bins is summed in constant time.
-type sums struct{ answered, due []int64 }
+type prefixSums struct{ served, due []int64 }
 
-func (p phase) sums(aim Aim) sums {
-	s := sums{make([]int64, len(p.bins)+1), make([]int64, len(p.bins)+1)}
+func (p phase) sums(aim RequestTarget) prefixSums {
+	s := prefixSums{make([]int64, len(p.bins)+1), make([]int64, len(p.bins)+1)}
 	for i := range p.bins {
-		s.answered[i+1], s.due[i+1] = s.answered[i], s.due[i]+p.bins[i].Due
+		s.served[i+1], s.due[i+1] = s.served[i], s.due[i]+p.bins[i].Due
 		for _, a := range p.bins[i].Answers {
 			if a.Version == aim.Version {
-				s.answered[i+1] += a.N
+				s.served[i+1] += a.N
 			}
 		}
 	}
@@ -152,45 +152,45 @@ func (p phase) sums(aim Aim) sums {
 
 // agree reports whether the responses in bins [from, to) are plausible for the weight. At 0 or 100
 // percent, a single stray response is implausible.
-func (s sums) agree(from, to int, weight, level float64) bool {
-	k := s.answered[to] - s.answered[from]
-	return likely(k, k, s.due[to]-s.due[from], weight, level)
+func (s prefixSums) agree(from, to int, weight, level float64) bool {
+	k := s.served[to] - s.served[from]
+	return isPlausible(k, k, s.due[to]-s.due[from], weight, level)
 }
 
 // isPlausible reports whether a count between the two bounds, out of n, is consistent with a weight
 // in percent: the binomial interval at the given level must contain the weight.
-func likely(least, most, n int64, weight, level float64) bool {
+func isPlausible(least, most, n int64, weight, level float64) bool {
 	rare := (1 - level) / 2
-	return stats.AtLeast(least, n, weight/100) >= rare && stats.AtMost(most, n, weight/100) >= rare
+	return stats.BinomialUpperTail(least, n, weight/100) >= rare && stats.BinomialLowerTail(most, n, weight/100) >= rare
 }
 
 // recordMismatch records a mismatch and its causes. Failures and responses from the wrong version
 // have different causes, so the time before the first failure and after the last is recorded
 // separately if it exceeds the limit.
-func (w *weights) run(at series.Interval, phases []phase, level float64) {
+func (w *agreementEvaluator) recordMismatch(at series.Interval, phases []phase, level float64) {
 	if at.To-at.From <= w.Limits.Answer {
 		return
 	}
-	bins := counted(w.set.WholeBins(w.Client, at))
+	bins := reliableBins(w.set.WholeBins(w.Client, at))
 	from, to := at.From, at.To
-	if first, last, some := w.failing(bins); some {
+	if first, last, some := w.failureSpan(bins); some {
 		if first-from > w.Limits.Answer {
-			if !w.part(series.Interval{From: from, To: first}, phases, level) {
-				w.run(series.Interval{From: first, To: to}, phases, level)
+			if !w.recordPart(series.Interval{From: from, To: first}, phases, level) {
+				w.recordMismatch(series.Interval{From: first, To: to}, phases, level)
 				return
 			}
 			from = first
 		}
 		if to-last > w.Limits.Answer {
-			w.part(series.Interval{From: from, To: last}, phases, level)
+			w.recordPart(series.Interval{From: from, To: last}, phases, level)
 			from = last
 		}
 	}
-	w.part(series.Interval{From: from, To: to}, phases, level)
+	w.recordPart(series.Interval{From: from, To: to}, phases, level)
 }
 
 // failureSpan returns the period in which requests that may have been for the version failed.
-func (w *weights) failing(bins []series.Bin) (first, last time.Duration, some bool) {
+func (w *agreementEvaluator) failureSpan(bins []series.Bin) (first, last time.Duration, some bool) {
 	for i := range bins {
 		if w.failures(series.Sum(bins[i:i+1])) == 0 {
 			continue
@@ -204,37 +204,37 @@ func (w *weights) failing(bins []series.Bin) (first, last time.Duration, some bo
 }
 
 // failures counts the failures that may have been for the version, including client races.
-func (w *weights) failures(t *series.Tally) int64 {
-	return t.FailedWhere(func(k series.FailureKind) bool { return w.mine(k) || w.maybe(k) })
+func (w *agreementEvaluator) failures(t *series.Tally) int64 {
+	return t.FailedWhere(func(k series.FailureKind) bool { return w.ownsFailure(k) || w.mayOwnFailure(k) })
 }
 
 // recordPart records one part of a mismatch unless it is tolerated, and reports whether it did.
-func (w *weights) part(at series.Interval, phases []phase, level float64) bool {
+func (w *agreementEvaluator) recordPart(at series.Interval, phases []phase, level float64) bool {
 	if w.tolerated(at, phases, level) {
 		return false
 	}
-	bins := counted(w.set.WholeBins(w.Client, at))
+	bins := reliableBins(w.set.WholeBins(w.Client, at))
 	t := series.Sum(bins)
-	e := aimed{n: t.Due, k: t.Answered(w.Version)}.estimate(orDefault(w.Level, DefaultLevel))
-	w.add(DeliveredAnswered, at, w.unanswered(at, bins, phases, level), &e)
+	e := targetCounts{n: t.Due, k: t.Succeeded(w.Version)}.estimate(orDefault(w.Level, DefaultLevel))
+	w.add(BetweenDeliveredAndServed, at, w.responseCause(at, bins, phases, level), &e)
 	return true
 }
 
 // responseCause explains why the share of responses differs from the intended weight.
-func (w *weights) unanswered(at series.Interval, bins []series.Bin, phases []phase, level float64) string {
-	if g := w.gap(w.meant(), at); g != nil {
-		if g.Resource == recording.Delivered {
+func (w *agreementEvaluator) responseCause(at series.Interval, bins []series.Bin, phases []phase, level float64) string {
+	if g := w.firstGap(w.intendedSeries(), at); g != nil {
+		if g.Resource == recording.DeliveredResource {
 			return "answers lag: stream from istiod was down"
 		}
-		return w.notSeen(at, w.meant())
+		return w.watchGapCause(at, w.intendedSeries())
 	}
 	t := series.Sum(bins)
 	failed := w.failures(t)
-	if failed > 0 && w.failed(at, phases, level) {
+	if failed > 0 && w.failuresExplain(at, phases, level) {
 		return w.failureCause(t)
 	}
-	before, ok := w.before(at)
-	if !ok || !w.fits(bins, before, level) {
+	before, ok := w.previousWeight(at)
+	if !ok || !w.matchesWeight(bins, before, level) {
 		return Unexplained
 	}
 	return w.lagCause(at)
@@ -242,7 +242,7 @@ func (w *weights) unanswered(at series.Interval, bins []series.Bin, phases []pha
 
 // settledRequests sums the phase's requests in the interval, except those sent within the lag limit
 // of the phase's start.
-func (w *weights) settled(p phase, at series.Interval) *series.Tally {
+func (w *agreementEvaluator) settledRequests(p phase, at series.Interval) *series.Tally {
 	var out []series.Bin
 	for i := range p.bins {
 		if span := p.bins[i].Span(); at.From <= span.From && span.To <= at.To && span.From >= p.from+w.Limits.Answer {
@@ -254,10 +254,10 @@ func (w *weights) settled(p phase, at series.Interval) *series.Tally {
 
 // tolerated reports whether all stray responses came within the lag limit of a change. A sliding
 // window keeps showing them for longer than that.
-func (w *weights) tolerated(at series.Interval, phases []phase, level float64) bool {
+func (w *agreementEvaluator) tolerated(at series.Interval, phases []phase, level float64) bool {
 	for _, p := range phases {
-		t := w.settled(p, at)
-		if k := t.Answered(w.Version); !likely(k, k, t.Due, p.weight, level) {
+		t := w.settledRequests(p, at)
+		if k := t.Succeeded(w.Version); !isPlausible(k, k, t.Due, p.weight, level) {
 			return false
 		}
 	}
@@ -265,10 +265,10 @@ func (w *weights) tolerated(at series.Interval, phases []phase, level float64) b
 }
 
 // failuresExplain reports whether failed requests account for the missing responses.
-func (w *weights) failed(at series.Interval, phases []phase, level float64) bool {
+func (w *agreementEvaluator) failuresExplain(at series.Interval, phases []phase, level float64) bool {
 	for _, p := range phases {
-		t := w.settled(p, at)
-		if k := t.Answered(w.Version); t.Due > 0 && likely(k, k+w.failures(t), t.Due, p.weight, level) {
+		t := w.settledRequests(p, at)
+		if k := t.Succeeded(w.Version); t.Due > 0 && isPlausible(k, k+w.failures(t), t.Due, p.weight, level) {
 			return true
 		}
 	}
@@ -276,7 +276,7 @@ func (w *weights) failed(at series.Interval, phases []phase, level float64) bool
 }
 
 // failureDescriptions holds the text that a disagreement shows for each failure cause.
-var failureWords = map[recording.Cause]string{
+var failureDescriptions = map[recording.Cause]string{
 	recording.Overloaded:  "its pods are overloaded",
 	recording.Injected:    "its pods were told to fail them",
 	recording.NoEndpoint:  "no endpoint",
@@ -285,22 +285,22 @@ var failureWords = map[recording.Cause]string{
 	recording.TimedOut:    "no answer in time",
 	recording.NoRoute:     "no route",
 	recording.ClientLimit: "the client is at its limit",
-	recording.Other:       "other errors",
+	recording.OtherCause:  "other errors",
 }
 
 // failureCause describes the most frequent cause among the version's failures.
-func (w *weights) failureCause(t *series.Tally) string {
+func (w *agreementEvaluator) failureCause(t *series.Tally) string {
 	mine := series.NewTally()
 	for kind, n := range t.Failures {
-		if w.mine(kind) || w.maybe(kind) {
+		if w.ownsFailure(kind) || w.mayOwnFailure(kind) {
 			mine.Failures[kind] += n
 		}
 	}
-	most := mine.CausesByNumber()[0]
+	most := mine.CausesByFrequency()[0]
 	if most.Cause == recording.ClientRace {
 		return fmt.Sprintf("client race (%d requests)", most.N)
 	}
-	words, ok := failureWords[most.Cause]
+	words, ok := failureDescriptions[most.Cause]
 	if !ok {
 		words = string(most.Cause)
 	}
@@ -308,8 +308,8 @@ func (w *weights) failureCause(t *series.Tally) string {
 }
 
 // previousWeight returns the intended weight before the last change that preceded the interval.
-func (w *weights) before(at series.Interval) (float64, bool) {
-	s, err := w.set.Get(w.meant())
+func (w *agreementEvaluator) previousWeight(at series.Interval) (float64, bool) {
+	s, err := w.set.Get(w.intendedSeries())
 	if err != nil {
 		return 0, false
 	}
@@ -323,10 +323,10 @@ func (w *weights) before(at series.Interval) (float64, bool) {
 
 // matchesWeight reports whether the responses are consistent with weight. It ignores the last of
 // several bins, because the change may have arrived during it.
-func (w *weights) fits(bins []series.Bin, weight, level float64) bool {
+func (w *agreementEvaluator) matchesWeight(bins []series.Bin, weight, level float64) bool {
 	t := series.Sum(bins[:max(min(1, len(bins)), len(bins)-1)])
-	k := t.Answered(w.Version)
-	return t.Due > 0 && likely(k, k+w.failures(t), t.Due, weight, level)
+	k := t.Succeeded(w.Version)
+	return t.Due > 0 && isPlausible(k, k+w.failures(t), t.Due, weight, level)
 }
 
 // grpc-go waits 15 s for a missing xDS resource (xds/internal/xdsclient, defaultWatchExpiryTimeout,
@@ -337,7 +337,7 @@ const (
 )
 
 // lagCause explains why responses still followed the previous weight.
-func (w *weights) lagCause(at series.Interval) string {
+func (w *agreementEvaluator) lagCause(at series.Interval) string {
 	const waits = "answers lag: client waits for a cluster that cannot be resolved (watch expiry 15 s)"
 	if took := at.To - at.From; took > watchExpiry-watchExpirySlack && took < watchExpiry+watchExpirySlack {
 		return waits

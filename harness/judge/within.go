@@ -21,13 +21,13 @@ func (c Within) Predicted() string {
 }
 
 func (c Within) Eval(set *series.Set) (Finding, error) {
-	from, in, less, err := view(set, c.From.Series, c.Window)
-	if err != nil || less != nil {
-		return deref(less), err
+	from, in, early, err := resolveSeries(set, c.From.Series, c.Window)
+	if err != nil || early != nil {
+		return deref(early), err
 	}
-	to, _, less, err := view(set, c.To.Series, c.Window)
-	if err != nil || less != nil {
-		return deref(less), err
+	to, _, early, err := resolveSeries(set, c.To.Series, c.Window)
+	if err != nil || early != nil {
+		return deref(early), err
 	}
 	a, ok := firstHolding(from, c.From, in)
 	if !ok {
@@ -36,7 +36,7 @@ func (c Within) Eval(set *series.Set) (Finding, error) {
 	b, ok := firstHolding(to, c.To, series.Interval{From: a.T, To: in.To})
 	if !ok {
 		f := Finding{Status: Broken, Observed: "never", Samples: 1, Why: fmt.Sprintf("%s was never seen after %s", c.To, c.From)}.at(a)
-		return hidden(set, in, true, f, c.Series()...), nil
+		return checkGaps(set, in, true, f, c.Series()...), nil
 	}
 	took := b.T - a.T
 	f := Finding{Status: Held, Observed: seconds(took), Samples: 2}.at(b)
@@ -44,7 +44,7 @@ func (c Within) Eval(set *series.Set) (Finding, error) {
 		f.Status = Broken
 		f.Why = fmt.Sprintf("it took %s", seconds(took))
 	}
-	return hidden(set, series.Interval{From: in.From, To: b.T}, true, f, c.Series()...), nil
+	return checkGaps(set, series.Interval{From: in.From, To: b.T}, true, f, c.Series()...), nil
 }
 
 func firstHolding(s *series.Series, c Cond, in series.Interval) (series.Point, bool) {

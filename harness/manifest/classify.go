@@ -13,7 +13,7 @@ const (
 )
 
 // creationOrder is the order in which dependencies are created before the Rollouts.
-var order = []string{
+var creationOrder = []string{
 	"Namespace", "PriorityClass", "ServiceAccount", "Service", "Deployment", "ReplicaSet", "PodTemplate", "Ingress",
 	"VirtualService", "DestinationRule", "ClusterAnalysisTemplate", "AnalysisTemplate", "HorizontalPodAutoscaler", "PodDisruptionBudget",
 }
@@ -27,40 +27,40 @@ var groups = map[string]string{
 }
 
 // clusterScoped are the kinds without a namespace.
-var clusterWide = []string{"Namespace", "PriorityClass", "ClusterAnalysisTemplate"}
+var clusterScoped = []string{"Namespace", "PriorityClass", "ClusterAnalysisTemplate"}
 
 // unneededKinds are not loaded, because simulated pods do not need them. Secrets must never be
 // loaded, because everything loaded is recorded.
-var needless = []string{
+var unneededKinds = []string{
 	"ConfigMap", "Secret", "StatefulSet", "DaemonSet", "Job", "CronJob", "NetworkPolicy", "Role", "RoleBinding", "ClusterRole",
 	"ClusterRoleBinding", "PersistentVolumeClaim", "StorageClass", "LimitRange", "ResourceQuota", "ServiceMonitor", "PodMonitor",
 	"PrometheusRule", "ScaledObject", "ExternalSecret", "SealedSecret", "Kustomization", "Application", "AppProject", "Gateway", "Certificate",
 }
 
 // isLoadedKind reports whether Reckon creates objects of o's kind on its cluster.
-func loaded(o Object) bool {
+func isLoadedKind(o Object) bool {
 	group, known := groups[o.GetKind()]
 	return known && group == o.GroupVersionKind().Group
 }
 
 // classify sorts objects into the fields of the set.
-func (f *Fleet) sort(all []Object, namespace string) {
-	each(len(all), func(i int) {
+func (f *Set) classify(all []Object, namespace string) {
+	parallelFor(len(all), func(i int) {
 		o := &all[i]
-		if !loaded(*o) {
+		if !isLoadedKind(*o) {
 			return
 		}
-		settle(o, namespace) // drops the status before validation, since no user wrote it
+		normalize(o, namespace) // drops the status before validation, since no user wrote it
 		if o.GetKind() == "Rollout" {
-			o.Flaw = Flaw(*o)
-			o.Doubt = o.Flaw
+			o.InvalidReason = InvalidReason(*o)
+			o.UnhealthyReason = o.InvalidReason
 		}
 	})
 	seen := map[string]*Object{}
 	var sorted []*Object
 	for _, o := range all {
 		switch {
-		case loaded(o):
+		case isLoadedKind(o):
 			name := o.Rendering + "\n" + o.String()
 			first := seen[name]
 			if first == nil {
@@ -68,47 +68,47 @@ func (f *Fleet) sort(all []Object, namespace string) {
 				sorted = append(sorted, &o)
 				continue
 			}
-			if first.Doubt != "" && o.Doubt == "" { // prefer the complete object to its patch
+			if first.UnhealthyReason != "" && o.UnhealthyReason == "" { // prefer the complete object to its patch
 				*first, o = o, *first
 			}
-			f.Problems = append(f.Problems, Remark{o.Place(), twice(o, *first)})
+			f.Problems = append(f.Problems, Remark{o.Location(), duplicateMessage(o, *first)})
 			if o.GetKind() == "Rollout" {
-				f.Twins = append(f.Twins, o)
+				f.DuplicateRollouts = append(f.DuplicateRollouts, o)
 			}
-		case slices.Contains(needless, o.GetKind()):
-			f.LeftOut = append(f.LeftOut, Remark{o.Place(), o.String() + ": not needed, pods are simulated"})
+		case slices.Contains(unneededKinds, o.GetKind()):
+			f.LeftOut = append(f.LeftOut, Remark{o.Location(), o.String() + ": not needed, pods are simulated"})
 		case o.GroupVersionKind().Group == argo && strings.EqualFold(strings.Trim(o.GetKind(), ".s"), "Rollout"):
-			f.Problems = append(f.Problems, Remark{o.Place(), fmt.Sprintf("%s: there is no kind %s, did you mean Rollout?", o, o.GetKind())})
+			f.Problems = append(f.Problems, Remark{o.Location(), fmt.Sprintf("%s: there is no kind %s, did you mean Rollout?", o, o.GetKind())})
 		default:
-			f.Unknown = append(f.Unknown, Remark{o.Place(), fmt.Sprintf("%s of %s: a kind that is not loaded", o, o.GetAPIVersion())})
+			f.Unknown = append(f.Unknown, Remark{o.Location(), fmt.Sprintf("%s of %s: a kind that is not loaded", o, o.GetAPIVersion())})
 		}
 	}
 	for _, o := range sorted {
 		if o.GetKind() == "Rollout" {
 			f.Rollouts = append(f.Rollouts, *o)
 		} else {
-			f.Others = append(f.Others, *o)
+			f.Dependencies = append(f.Dependencies, *o)
 		}
 	}
-	f.connect()
-	slices.SortStableFunc(f.Others, func(a, b Object) int {
-		return slices.Index(order, a.GetKind()) - slices.Index(order, b.GetKind())
+	f.resolveReferences()
+	slices.SortStableFunc(f.Dependencies, func(a, b Object) int {
+		return slices.Index(creationOrder, a.GetKind()) - slices.Index(creationOrder, b.GetKind())
 	})
 }
 
 const notLoaded = "is not loaded"
 
 // duplicateMessage explains why an object is skipped in favour of another with the same name.
-func twice(o, loaded Object) string {
-	if o.Doubt != "" {
-		return fmt.Sprintf("%s %s: %s", o, notLoaded, o.Doubt)
+func duplicateMessage(o, loaded Object) string {
+	if o.UnhealthyReason != "" {
+		return fmt.Sprintf("%s %s: %s", o, notLoaded, o.UnhealthyReason)
 	}
-	return fmt.Sprintf("%s was read from %s already: this one %s", o, loaded.Place(), notLoaded)
+	return fmt.Sprintf("%s was read from %s already: this one %s", o, loaded.Location(), notLoaded)
 }
 
 // normalize sets an object's default namespace and removes the fields that a server adds.
-func settle(o *Object, namespace string) {
-	if slices.Contains(clusterWide, o.GetKind()) {
+func normalize(o *Object, namespace string) {
+	if slices.Contains(clusterScoped, o.GetKind()) {
 		o.SetNamespace("")
 	} else if o.GetNamespace() == "" {
 		o.SetNamespace(namespace)
@@ -130,41 +130,41 @@ func settle(o *Object, namespace string) {
 
 // resolveReferences drops workloads that no Rollout refers to and autoscalers of other kinds, and
 // marks Rollouts with dangling references.
-func (f *Fleet) connect() {
-	f.named = map[string][]Object{}
-	for _, o := range f.Others {
-		f.named[o.String()] = append(f.named[o.String()], o)
+func (f *Set) resolveReferences() {
+	f.byName = map[string][]Object{}
+	for _, o := range f.Dependencies {
+		f.byName[o.String()] = append(f.byName[o.String()], o)
 	}
 	wanted := map[string]bool{}
 	for i, ro := range f.Rollouts {
 		var missing []string
 		for _, ref := range References(ro) {
 			wanted[ref.String()] = true
-			if f.named[ref.String()] == nil && !ref.MadeUp {
+			if f.byName[ref.String()] == nil && !ref.CanBeStubbed {
 				missing = append(missing, ref.String())
 			}
 		}
-		if len(missing) > 0 && ro.Doubt == "" {
-			f.Rollouts[i].Doubt = fmt.Sprintf("it refers to %s, which the fleet does not have", strings.Join(missing, " and "))
+		if len(missing) > 0 && ro.UnhealthyReason == "" {
+			f.Rollouts[i].UnhealthyReason = fmt.Sprintf("it refers to %s, which the fleet does not have", strings.Join(missing, " and "))
 		}
 	}
 	workloads := []string{"Deployment", "ReplicaSet", "PodTemplate"}
-	f.Others = slices.DeleteFunc(f.Others, func(o Object) bool {
-		unwanted := slices.Contains(workloads, o.GetKind()) && !wanted[o.String()] || o.GetKind() == "HorizontalPodAutoscaler" && scales(o) != "Rollout"
+	f.Dependencies = slices.DeleteFunc(f.Dependencies, func(o Object) bool {
+		unwanted := slices.Contains(workloads, o.GetKind()) && !wanted[o.String()] || o.GetKind() == "HorizontalPodAutoscaler" && targetKind(o) != "Rollout"
 		if unwanted {
-			f.LeftOut = append(f.LeftOut, Remark{o.Place(), o.String() + ": no Rollout needs it"})
+			f.LeftOut = append(f.LeftOut, Remark{o.Location(), o.String() + ": no Rollout needs it"})
 		}
 		return unwanted
 	})
 }
 
 // targetKind returns the kind that an autoscaler scales.
-func scales(o Object) string { return Text(o.Object, "spec", "scaleTargetRef", "kind") }
+func targetKind(o Object) string { return StringAt(o.Object, "spec", "scaleTargetRef", "kind") }
 
 // Namespaces returns the sorted namespaces of all loaded objects.
-func (f *Fleet) Namespaces() []string {
+func (f *Set) Namespaces() []string {
 	var out []string
-	for _, o := range slices.Concat(f.Others, f.Rollouts) {
+	for _, o := range slices.Concat(f.Dependencies, f.Rollouts) {
 		if o.GetNamespace() != "" {
 			out = append(out, o.GetNamespace())
 		}

@@ -10,48 +10,48 @@ import (
 // indexWorkloads collects the Deployments and StatefulSets that no Rollout refers to, and indexes
 // autoscalers and PodDisruptionBudgets. It skips workloads without a selector, which are Kustomize
 // patches.
-func (f *Fleet) gather(all []Object, namespace string) {
+func (f *Set) indexWorkloads(all []Object, namespace string) {
 	referred := map[string]bool{}
 	for _, ro := range f.Rollouts {
-		referred[ro.GetNamespace()+"/"+Text(ro.Object, "spec", "workloadRef", "name")] = true
+		referred[ro.GetNamespace()+"/"+StringAt(ro.Object, "spec", "workloadRef", "name")] = true
 	}
-	f.scalers, f.budgets, f.namesakes = map[string][]Scaler{}, map[[3]string][]Object{}, map[string][]string{}
+	f.scalers, f.pdbs, f.filesByName = map[string][]Scaler{}, map[[3]string][]Object{}, map[string][]string{}
 	for _, o := range all {
 		switch o.GroupVersionKind().GroupKind().String() {
 		case "Deployment.apps", "StatefulSet.apps":
-			settle(&o, namespace)
-			if Mapping(o.Object, "spec", "selector") != nil && !referred[o.GetNamespace()+"/"+o.GetName()] {
+			normalize(&o, namespace)
+			if MapAt(o.Object, "spec", "selector") != nil && !referred[o.GetNamespace()+"/"+o.GetName()] {
 				f.Workloads = append(f.Workloads, o)
 			}
 		case "HorizontalPodAutoscaler.autoscaling", "ScaledObject.keda.sh":
-			settle(&o, namespace)
+			normalize(&o, namespace)
 			s, _ := ScalerOf(o)
 			f.scalers[s.Target.String()] = append(f.scalers[s.Target.String()], s)
 		case "PodDisruptionBudget.policy":
-			f.index(o)
+			f.indexPDB(o)
 		}
 		if IsCompanion(o) {
 			f.Companions = append(f.Companions, o)
 		}
 	}
-	for _, w := range slices.Concat(f.Rollouts, f.Twins, f.Workloads) {
-		if w.Flaw == "" {
-			f.namesakes[w.String()] = append(f.namesakes[w.String()], w.File)
+	for _, w := range slices.Concat(f.Rollouts, f.DuplicateRollouts, f.Workloads) {
+		if w.InvalidReason == "" {
+			f.filesByName[w.String()] = append(f.filesByName[w.String()], w.File)
 		}
 	}
 }
 
 // indexPDB stores a PodDisruptionBudget under its least used label, so that a lookup never has to
 // compare thousands of them.
-func (f *Fleet) index(budget Object) {
-	keys := labelled(budget, Mapping(budget.Object, "spec", "selector", "matchLabels"))
-	key := slices.MinFunc(keys[min(1, len(keys)-1):], func(a, b [3]string) int { return len(f.budgets[a]) - len(f.budgets[b]) })
-	f.budgets[key] = append(f.budgets[key], budget)
+func (f *Set) indexPDB(budget Object) {
+	keys := pdbKeys(budget, MapAt(budget.Object, "spec", "selector", "matchLabels"))
+	key := slices.MinFunc(keys[min(1, len(keys)-1):], func(a, b [3]string) int { return len(f.pdbs[a]) - len(f.pdbs[b]) })
+	f.pdbs[key] = append(f.pdbs[key], budget)
 }
 
 // pdbKeys returns the index keys for a set of labels: one for the namespace alone, and one for each
 // label.
-func labelled(o Object, labels map[string]any) [][3]string {
+func pdbKeys(o Object, labels map[string]any) [][3]string {
 	out := [][3]string{{o.GetNamespace()}}
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
 		out = append(out, [3]string{o.GetNamespace(), name, fmt.Sprint(labels[name])})
@@ -60,26 +60,26 @@ func labelled(o Object, labels map[string]any) [][3]string {
 }
 
 // PodTemplate returns a workload's pod template, following a Rollout's workloadRef.
-func (f *Fleet) Template(w Object) map[string]any {
-	if name := Text(w.Object, "spec", "workloadRef", "name"); name != "" {
-		w = *cmp.Or(f.Referred(w, "Deployment", name), &w)
+func (f *Set) PodTemplate(w Object) map[string]any {
+	if name := StringAt(w.Object, "spec", "workloadRef", "name"); name != "" {
+		w = *cmp.Or(f.Resolve(w, "Deployment", name), &w)
 	}
-	return Mapping(w.Object, "spec", "template")
+	return MapAt(w.Object, "spec", "template")
 }
 
 // CompanionsOf returns the PodDisruptionBudgets that may select a workload's pods, and its
 // autoscaler. Among objects with the same name it chooses as Scaler does.
-func (f *Fleet) Beside(w Object) []Object {
+func (f *Set) CompanionsOf(w Object) []Object {
 	named := map[string][]Object{}
-	for _, key := range labelled(w, Mapping(f.Template(w), "metadata", "labels")) {
-		for _, o := range f.budgets[key] {
+	for _, key := range pdbKeys(w, MapAt(f.PodTemplate(w), "metadata", "labels")) {
+		for _, o := range f.pdbs[key] {
 			named[o.GetName()] = append(named[o.GetName()], o)
 		}
 	}
 	var out []Object
 	for _, name := range slices.Sorted(maps.Keys(named)) {
 		of := named[name]
-		if o := of[nearestObject(len(of), func(i int) Object { return of[i] }, w)]; f.together(o, w) {
+		if o := of[nearestObject(len(of), func(i int) Object { return of[i] }, w)]; f.sameEnvironment(o, w) {
 			out = append(out, o)
 		}
 	}
@@ -90,14 +90,14 @@ func (f *Fleet) Beside(w Object) []Object {
 }
 
 // namespacedKinds are the kinds that are matched with each other by namespace.
-var placed = []string{"Rollout", "Deployment", "StatefulSet", "HorizontalPodAutoscaler", "ScaledObject", "PodDisruptionBudget"}
+var namespacedKinds = []string{"Rollout", "Deployment", "StatefulSet", "HorizontalPodAutoscaler", "ScaledObject", "PodDisruptionBudget"}
 
 // ShareNamespaces sets the namespace of objects that have none, if their file uses exactly one. In
 // the output of `helm template -n`, only some objects have a namespace.
-func (found *Found) ShareNamespaces() {
+func (found *Parsed) ShareNamespaces() {
 	named := map[string][]string{}
 	for _, o := range found.Objects {
-		if ns := o.GetNamespace(); ns != "" && slices.Contains(placed, o.GetKind()) {
+		if ns := o.GetNamespace(); ns != "" && slices.Contains(namespacedKinds, o.GetKind()) {
 			if of := named[o.File]; len(of) == 0 || len(of) == 1 && of[0] != ns {
 				named[o.File] = append(of, ns)
 			}

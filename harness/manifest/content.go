@@ -1,7 +1,7 @@
 package manifest
 
 // MapAt returns the map at a path in a manifest, or nil.
-func Mapping(m map[string]any, path ...string) map[string]any {
+func MapAt(m map[string]any, path ...string) map[string]any {
 	for _, field := range path {
 		m, _ = m[field].(map[string]any)
 	}
@@ -9,14 +9,14 @@ func Mapping(m map[string]any, path ...string) map[string]any {
 }
 
 // StringAt returns the string at a path in a manifest, or "".
-func Text(m map[string]any, path ...string) string {
+func StringAt(m map[string]any, path ...string) string {
 	last := len(path) - 1
-	s, _ := Mapping(m, path[:last]...)[path[last]].(string)
+	s, _ := MapAt(m, path[:last]...)[path[last]].(string)
 	return s
 }
 
 // MapsIn returns the maps in a list field.
-func Items(m map[string]any, field string) []map[string]any {
+func MapsIn(m map[string]any, field string) []map[string]any {
 	items, _ := m[field].([]any)
 	var out []map[string]any
 	for _, item := range items {
@@ -28,7 +28,7 @@ func Items(m map[string]any, field string) []map[string]any {
 }
 
 // stringsIn returns the strings in a list.
-func names(v any) []string {
+func stringsIn(v any) []string {
 	items, _ := v.([]any)
 	var out []string
 	for _, item := range items {

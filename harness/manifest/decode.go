@@ -31,13 +31,13 @@ func decode(text []byte) (value any, uniqueKeys bool, err error) {
 			return nil, false, err
 		}
 	}
-	value, err = plainValue(value)
+	value, err = toJSONValue(value)
 	return value, uniqueKeys, err
 }
 
 // toJSONValue converts a decoded YAML value to the types of unstructured objects, in which numbers
 // are int64 or float64.
-func plainValue(value any) (any, error) {
+func toJSONValue(value any) (any, error) {
 	var err error
 	switch v := value.(type) {
 	case map[any]any:
@@ -47,14 +47,14 @@ func plainValue(value any) (any, error) {
 			if !ok {
 				return nil, fmt.Errorf("a key is no text: %v", key)
 			}
-			if out[name], err = plainValue(below); err != nil {
+			if out[name], err = toJSONValue(below); err != nil {
 				return nil, err
 			}
 		}
 		return out, nil
 	case []any:
 		for i := range v {
-			if v[i], err = plainValue(v[i]); err != nil {
+			if v[i], err = toJSONValue(v[i]); err != nil {
 				return nil, err
 			}
 		}

@@ -10,7 +10,7 @@ import (
 )
 
 // decode agrees with Kubernetes' parser on random combinations of YAML fragments.
-func TestTextsAreReadAsKubernetesDoes(t *testing.T) {
+func TestDecodeAgreesWithKubernetes(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{
 		usual, rollout, "a: 1\nb: 1.0\nc: 1.5\nd: 1e3\ne: 0x1f\nf: 0644\ng: 1_000\nh: yes\ni: ~\nj: 2024-01-01\nk: 12345678901234567890\nl: -9223372036854775808\nm: 1e30\n", "1: a\n2.5: b\ntrue: c\n.inf: d\n",

@@ -53,7 +53,7 @@ func FieldNotes(objects ...Object) []string {
 	var out []string
 	for _, o := range objects {
 		for _, w := range o.FieldWarnings() {
-			out = append(out, fmt.Sprintf("%s:%d: %s: %s", o.File, o.Find(yamlpos.Path(w.Field)...).Line, o, w.Text))
+			out = append(out, fmt.Sprintf("%s:%d: %s: %s", o.File, o.Find(yamlpos.SplitPath(w.Field)...).Line, o, w.Text))
 		}
 	}
 	return out
@@ -114,7 +114,7 @@ func unknownFields(value any, t reflect.Type, path []string) []FieldWarning {
 			if fieldType := fields[name]; fieldType != nil {
 				out = append(out, unknownFields(below, fieldType, append(path, name))...)
 			} else if !strings.HasPrefix(name, "$") { // a directive of a strategic merge patch
-				field := yamlpos.Join(append(path, name))
+				field := yamlpos.JoinPath(append(path, name))
 				out = append(out, FieldWarning{field, "unknown field " + field + " is ignored" + suggest.Hint(name, slices.Sorted(maps.Keys(fields)))})
 			}
 		}
@@ -152,10 +152,10 @@ func (o *Object) findDuplicates() {
 	if apiTypes[o.GetAPIVersion()+" "+o.GetKind()] == nil || o.GetUID() != "" {
 		return
 	}
-	text, above := o.written.parse()
+	text, above := o.textRef.parse()
 	var out []FieldWarning
 	for _, path := range text.Duplicates(above...) {
-		field := yamlpos.Join(path)
+		field := yamlpos.JoinPath(path)
 		out = append(out, FieldWarning{field, "field " + field + " is set twice; only the last value counts"})
 	}
 	if out != nil {

@@ -45,8 +45,8 @@ type reader struct {
 	size  bounded.Size // of all files
 	// skipCharts is set if the caller renders charts, so that their files are not read. See
 	// Collect.
-	rendered bool
-	charts   []chart
+	skipCharts bool
+	charts     []chart
 	// seen holds the real paths of the files and directories already visited.
 	seen map[string]bool
 }
@@ -58,7 +58,7 @@ type file struct {
 	// namesOnly limits parsing to the metadata of objects that do not affect a workload's
 	// behaviour.
 	namesOnly bool
-	Found
+	Parsed
 }
 
 // chart is a chart directory and the range of its files in reader.files.
@@ -68,14 +68,14 @@ type chart struct {
 }
 
 // parseAll parses the files that were read.
-func (r *reader) found() *Found {
-	each(len(r.files), func(i int) { r.files[i].parse() })
-	all := &Found{}
+func (r *reader) parseAll() *Parsed {
+	parallelFor(len(r.files), func(i int) { r.files[i].parse() })
+	all := &Parsed{}
 	for _, c := range r.charts {
-		if r.rendered {
+		if r.skipCharts {
 			all.Charts = append(all.Charts, c.dir)
 		} else {
-			c.sum(r.files[c.from:c.to])
+			c.summarizeProblems(r.files[c.from:c.to])
 		}
 	}
 	for _, f := range r.files {
@@ -105,7 +105,7 @@ func (r *reader) open(name string) error {
 	}
 	r.seen[real] = true
 	if info.IsDir() {
-		return r.directory(filepath.Clean(name))
+		return r.readDirectory(filepath.Clean(name))
 	}
 	file, err := os.Open(r.repo.Path(name))
 	if err != nil {
@@ -124,7 +124,7 @@ func (r *reader) missing(name string, err error) error {
 	if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if text, ok := shipped(name); ok {
+	if text, ok := shippedExample(name); ok {
 		r.add(filepath.Base(name), text)
 		return nil
 	}
@@ -136,7 +136,7 @@ func (r *reader) missing(name string, err error) error {
 
 // shippedExample returns an embedded example manifest, so that shipped drills and documented
 // commands work without a checkout.
-func shipped(path string) ([]byte, bool) {
+func shippedExample(path string) ([]byte, bool) {
 	name, ok := strings.CutPrefix(strings.TrimPrefix(filepath.ToSlash(filepath.Clean(path)), "../"), "manifests/")
 	if !ok {
 		return nil, false
@@ -147,17 +147,17 @@ func shipped(path string) ([]byte, bool) {
 
 func (r *reader) add(name string, text []byte) {
 	r.size += bounded.Size(len(text))
-	r.files = append(r.files, &file{name: filepath.ToSlash(name), text: text, namesOnly: r.rendered})
+	r.files = append(r.files, &file{name: filepath.ToSlash(name), text: text, namesOnly: r.skipCharts})
 }
 
 // readDirectory reads a directory recursively, in order of name.
-func (r *reader) directory(name string) error {
+func (r *reader) readDirectory(name string) error {
 	from := len(r.files)
 	entries, err := r.repo.ReadDir(name)
 	hasChart := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == chartFile })
-	if hasChart && r.rendered {
+	if hasChart && r.skipCharts {
 		entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
-			return ofChart(e.Name() + map[bool]string{true: "/"}[e.IsDir()])
+			return isChartPart(e.Name() + map[bool]string{true: "/"}[e.IsDir()])
 		})
 	}
 	for _, entry := range entries {
@@ -174,10 +174,10 @@ const chartFile = "Chart.yaml"
 
 // summarizeProblems replaces the problems of a chart's files with a single one. Values files and
 // most templates are not valid manifests.
-func (c chart) sum(files []*file) {
+func (c chart) summarizeProblems(files []*file) {
 	count := 0
 	for _, f := range files {
-		others := slices.DeleteFunc(f.Problems, func(p Remark) bool { return ofChart(strings.TrimPrefix(p.Place, c.dir+"/")) })
+		others := slices.DeleteFunc(f.Problems, func(p Remark) bool { return isChartPart(strings.TrimPrefix(p.Place, c.dir+"/")) })
 		count += len(f.Problems) - len(others)
 		f.Problems = others
 	}
@@ -189,7 +189,7 @@ func (c chart) sum(files []*file) {
 
 // isChartPart reports whether Helm reads a file of a chart
 // (https://helm.sh/docs/topics/charts/#the-chart-file-structure).
-func ofChart(file string) bool {
+func isChartPart(file string) bool {
 	top, _, below := strings.Cut(file, "/")
 	if below {
 		return top == "templates" || top == "charts"
@@ -216,7 +216,7 @@ func (r *reader) visit(name string, entry fs.DirEntry) {
 	case r.seen[real] || info.IsDir() && strings.HasPrefix(entry.Name(), "."):
 	case info.IsDir():
 		r.seen[real] = true
-		err = r.directory(name)
+		err = r.readDirectory(name)
 	case manifest && r.size > maxTotalSize:
 		err = fmt.Errorf("the manifests together are larger than the limit of %s; read fewer at a time", maxTotalSize)
 	case manifest:
@@ -241,7 +241,7 @@ func mayBeDirectory(link string, err error) bool {
 }
 
 func (r *reader) unreadable(name string, err error) {
-	r.files = append(r.files, &file{Found: Found{Problems: []Remark{Unreadable(name, err)}}})
+	r.files = append(r.files, &file{Parsed: Parsed{Problems: []Remark{Unreadable(name, err)}}})
 }
 
 // Unreadable returns the problem of a file that could not be read.
@@ -251,8 +251,8 @@ func Unreadable(name string, err error) Remark {
 
 // normalizeText converts a file to UTF-8 with LF line endings and no byte order mark. Editors and
 // shells on Windows write other forms.
-func plain(text []byte) ([]byte, error) {
-	text, err := strictyaml.UTF8(bytes.TrimPrefix(text, []byte("\ufeff"))) // decoding after a BOM would hide invalid bytes
+func normalizeText(text []byte) ([]byte, error) {
+	text, err := strictyaml.ToUTF8(bytes.TrimPrefix(text, []byte("\ufeff"))) // decoding after a BOM would hide invalid bytes
 	if err != nil || !utf8.Valid(text) {
 		return nil, errors.New("is not UTF-8: save it in that encoding")
 	}

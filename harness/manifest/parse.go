@@ -26,11 +26,11 @@ type document struct {
 }
 
 // splitDocuments splits a file at its document markers (https://yaml.org/spec/1.2.2/#92-streams).
-func documents(text []byte) []document {
+func splitDocuments(text []byte) []document {
 	var out []document
 	begin, current := 0, document{line: 1}
 	for at, line := 0, 1; at < len(text); line++ {
-		next := at + len(lineAt(text[at:]))
+		next := at + len(firstLine(text[at:]))
 		if marker := text[at:next]; len(marker) >= 3 && (string(marker[:3]) == "---" || string(marker[:3]) == "...") && (len(marker) == 3 || isSpace(marker[3])) {
 			current.text = text[begin:at]
 			out = append(out, current)
@@ -45,7 +45,7 @@ func documents(text []byte) []document {
 func isSpace(c byte) bool { return c == ' ' || c == '\t' || c == '\n' }
 
 // firstLine returns the first line of text, including its newline.
-func lineAt(text []byte) []byte {
+func firstLine(text []byte) []byte {
 	if i := bytes.IndexByte(text, '\n'); i >= 0 {
 		return text[:i+1]
 	}
@@ -55,7 +55,7 @@ func lineAt(text []byte) []byte {
 // trimmed returns the document without leading comments, directives and blank lines.
 func (d document) trimmed() document {
 	for len(d.text) > 0 {
-		line := lineAt(d.text)
+		line := firstLine(d.text)
 		if text := bytes.TrimSpace(line); len(text) > 0 && text[0] != '#' && text[0] != '%' {
 			break
 		}
@@ -66,13 +66,13 @@ func (d document) trimmed() document {
 
 // splitConcatenated splits a document in which a top-level apiVersion or kind occurs again. This
 // happens when exports are concatenated without "---", and a parser would keep only one object.
-func (d document) joined() []document {
+func (d document) splitConcatenated() []document {
 	var out []document
 	seen := map[string]bool{}
 	begin, line := 0, d.line
 	for at, now := 0, d.line; at < len(d.text); now++ {
-		text := lineAt(d.text[at:])
-		if field := topLevel(text); field == "apiVersion" || field == "kind" {
+		text := firstLine(d.text[at:])
+		if field := topLevelKey(text); field == "apiVersion" || field == "kind" {
 			if seen[field] {
 				out = append(out, document{line, d.text[begin:at]})
 				begin, line, seen = at, now, map[string]bool{}
@@ -85,7 +85,7 @@ func (d document) joined() []document {
 }
 
 // topLevelKey returns the key that an unindented line starts with, or "".
-func topLevel(line []byte) string {
+func topLevelKey(line []byte) string {
 	if len(line) == 0 || isSpace(line[0]) {
 		return ""
 	}
@@ -97,10 +97,10 @@ func topLevel(line []byte) string {
 }
 
 // bulkyKinds can be larger than all other manifests together, and only their names are needed.
-var long = []string{"CustomResourceDefinition", "ConfigMap", "Secret", "PrometheusRule"}
+var bulkyKinds = []string{"CustomResourceDefinition", "ConfigMap", "Secret", "PrometheusRule"}
 
 // behaviourKinds affect how a workload behaves. For other kinds the name is enough.
-var telling = []string{"Rollout", "Deployment", "StatefulSet", "PodDisruptionBudget", "ReplicaSet", "PodTemplate", "HorizontalPodAutoscaler", "ScaledObject", "Application", "ApplicationSet"}
+var behaviourKinds = []string{"Rollout", "Deployment", "StatefulSet", "PodDisruptionBudget", "ReplicaSet", "PodTemplate", "HorizontalPodAutoscaler", "ScaledObject", "Application", "ApplicationSet"}
 
 // kindOf returns the value of a "kind:" line if it is a plain word, or "".
 func kindOf(line []byte) string {
@@ -114,13 +114,13 @@ func kindOf(line []byte) string {
 }
 
 // headerOnly reduces a document to apiVersion, kind and metadata if only its name matters.
-func (d document) short(namesOnly bool) document {
+func (d document) headerOnly(namesOnly bool) document {
 	var head []byte
 	kind, within := "", false
 	for at := 0; at < len(d.text); {
-		line := lineAt(d.text[at:])
+		line := firstLine(d.text[at:])
 		if at += len(line); line[0] != '#' {
-			if field := topLevel(line); field != "" {
+			if field := topLevelKey(line); field != "" {
 				within = field == "apiVersion" || field == "kind" || field == "metadata"
 				if field == "kind" {
 					kind = kindOf(line)
@@ -131,7 +131,7 @@ func (d document) short(namesOnly bool) document {
 			head = append(head, line...)
 		}
 	}
-	if slices.Contains(long, kind) || namesOnly && kind != "" && !slices.Contains(telling, kind) && !strings.HasSuffix(kind, "List") {
+	if slices.Contains(bulkyKinds, kind) || namesOnly && kind != "" && !slices.Contains(behaviourKinds, kind) && !strings.HasSuffix(kind, "List") {
 		return document{d.line, head}
 	}
 	return d
@@ -139,45 +139,45 @@ func (d document) short(namesOnly bool) document {
 
 // parse parses the objects of a file and expands Lists.
 func (f *file) parse() {
-	text, err := plain(f.text)
+	text, err := normalizeText(f.text)
 	if err != nil {
 		f.Problems = append(f.Problems, Remark{f.name, err.Error()})
 		return
 	}
-	for _, d := range documents(text) {
+	for _, d := range splitDocuments(text) {
 		if d = d.trimmed(); len(d.text) == 0 {
 			continue
 		}
 		if d.text[0] == '{' || d.text[0] == '[' {
-			if values, err := stream(d.text); len(values) > 0 || err == nil {
-				f.take(d, values, false, err)
+			if values, err := parseJSONStream(d.text); len(values) > 0 || err == nil {
+				f.addDocument(d, values, false, err)
 				continue
 			}
 		}
-		for _, one := range d.joined() {
-			values, uniqueKeys, err := one.short(f.namesOnly).yaml()
-			if err != nil && helm.Match(one.text) {
+		for _, one := range d.splitConcatenated() {
+			values, uniqueKeys, err := one.headerOnly(f.namesOnly).parseYAML()
+			if err != nil && helmPlaceholder.Match(one.text) {
 				err = errors.New("is a Helm template: render it first")
 			}
-			f.take(one, values, uniqueKeys, err)
+			f.addDocument(one, values, uniqueKeys, err)
 		}
 	}
 }
 
 // addDocument records the objects and the error of a document. If the parser has seen that all keys
 // are unique, the text is not searched for duplicates.
-func (f *file) take(d document, values []any, uniqueKeys bool, err error) {
+func (f *file) addDocument(d document, values []any, uniqueKeys bool, err error) {
 	if err != nil {
 		f.Problems = append(f.Problems, d.problem(f.name, err))
 	}
 	of := &source{document: d, objects: len(values)}
 	for i, value := range values {
-		o, err := object(value)
+		o, err := toObject(value)
 		switch {
 		case err != nil:
 			f.Problems = append(f.Problems, d.problem(f.name, err))
 		case o != nil:
-			f.keep(Object{Unstructured: o, File: f.name, Line: d.line, written: &written{of, i}}, uniqueKeys)
+			f.keep(Object{Unstructured: o, File: f.name, Line: d.line, textRef: &textRef{of, i}}, uniqueKeys)
 		}
 	}
 }
@@ -194,8 +194,8 @@ func (f *file) keep(o Object, uniqueKeys bool) {
 }
 
 // parseYAML parses a document and expands it if it is a List.
-func (d document) yaml() (values []any, uniqueKeys bool, err error) {
-	items, uniqueKeys, itemErr := d.items()
+func (d document) parseYAML() (values []any, uniqueKeys bool, err error) {
+	items, uniqueKeys, itemErr := d.parseListItems()
 	if items != nil {
 		return items, uniqueKeys, nil
 	}
@@ -208,7 +208,7 @@ func (d document) yaml() (values []any, uniqueKeys bool, err error) {
 	case err != nil:
 		return nil, false, err
 	}
-	return flat(content), uniqueKeys, nil
+	return flatten(content), uniqueKeys, nil
 }
 
 // mayBeManifest matches a document whose top level is indented, is not a block mapping, or has a
@@ -218,8 +218,8 @@ var mayBeManifest = regexp.MustCompile(`(?m)\A\W|^["']?(apiVersion|kind|items)["
 // parseListItems parses a List item by item, because the parser needs about 40 times the size of
 // what it reads at once. It returns nil if the document is not a List or can only be parsed as a
 // whole. The error is that of the first item that cannot be parsed alone.
-func (d document) items() (values []any, uniqueKeys bool, err error) {
-	header, pieces := d.pieces()
+func (d document) parseListItems() (values []any, uniqueKeys bool, err error) {
+	header, pieces := d.splitList()
 	if len(pieces) == 0 {
 		return nil, false, nil
 	}
@@ -229,7 +229,7 @@ func (d document) items() (values []any, uniqueKeys bool, err error) {
 		return nil, false, nil
 	}
 	read, unique, errs := make([]any, len(pieces)), make([]bool, len(pieces)), make([]error, len(pieces))
-	each(len(pieces), func(i int) { read[i], unique[i], errs[i] = decode(pieces[i].text) })
+	parallelFor(len(pieces), func(i int) { read[i], unique[i], errs[i] = decode(pieces[i].text) })
 	var items []any
 	for i, piece := range pieces {
 		if errs[i] != nil {
@@ -243,11 +243,11 @@ func (d document) items() (values []any, uniqueKeys bool, err error) {
 		items = append(items, item...)
 	}
 	list["items"] = items
-	return flat(list), !slices.Contains(unique, false), nil
+	return flatten(list), !slices.Contains(unique, false), nil
 }
 
 // parallelFor calls do for the indices 0 to n-1, using all processors.
-func each(n int, do func(i int)) {
+func parallelFor(n int, do func(i int)) {
 	var all sync.WaitGroup
 	workers := runtime.GOMAXPROCS(0)
 	for first := range workers {
@@ -262,7 +262,7 @@ func each(n int, do func(i int)) {
 
 // splitList splits a block-style List into its items, each as a list of one, and the remaining
 // text.
-func (d document) pieces() (header []byte, items []document) {
+func (d document) splitList() (header []byte, items []document) {
 	begin, dash, within := document{}, -1, false
 	end := func(at int) {
 		if within && dash >= 0 {
@@ -271,7 +271,7 @@ func (d document) pieces() (header []byte, items []document) {
 		}
 	}
 	for at, now := 0, d.line; at < len(d.text); now++ {
-		line := lineAt(d.text[at:])
+		line := firstLine(d.text[at:])
 		indent := len(line) - len(bytes.TrimLeft(line, " "))
 		item := len(line) > indent+1 && line[indent] == '-' && isSpace(line[indent+1])
 		switch {
@@ -292,7 +292,7 @@ func (d document) pieces() (header []byte, items []document) {
 }
 
 // parseJSONStream parses consecutive JSON values. On an error it also returns the values before it.
-func stream(text []byte) ([]any, error) {
+func parseJSONStream(text []byte) ([]any, error) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	var out []any
@@ -311,39 +311,39 @@ func stream(text []byte) ([]any, error) {
 		if err := utiljson.ConvertInterfaceNumbers(&content, 0); err != nil {
 			return out, err
 		}
-		out = append(out, flat(content)...)
+		out = append(out, flatten(content)...)
 	}
 }
 
 // flatten expands Lists into their items. It drops managedFields at once, because they make up most
 // of an export.
-func flat(content any) []any {
+func flatten(content any) []any {
 	items, list := content.([]any)
 	fields, _ := content.(map[string]any)
 	if !list {
 		items, list = fields["items"].([]any)
 	}
 	if !list {
-		delete(Mapping(fields, "metadata"), "managedFields")
+		delete(MapAt(fields, "metadata"), "managedFields")
 		return []any{content}
 	}
-	kind, typed := strings.CutSuffix(Text(fields, "kind"), "List")
+	kind, typed := strings.CutSuffix(StringAt(fields, "kind"), "List")
 	var out []any
 	for _, item := range items {
 		if o, ok := item.(map[string]any); ok && typed && kind != "" && o["kind"] == nil { // a server omits the kind of items
 			o["apiVersion"], o["kind"] = fields["apiVersion"], kind
 		}
-		out = append(out, flat(item)...)
+		out = append(out, flatten(item)...)
 	}
 	return out
 }
 
 // toObject converts a parsed document to an object. It returns nil for an empty document.
-func object(content any) (*unstructured.Unstructured, error) {
+func toObject(content any) (*unstructured.Unstructured, error) {
 	if content == nil { // comments only
 		return nil, nil
 	}
-	if text, ok := content.(string); ok && tabular.MatchString(text) {
+	if text, ok := content.(string); ok && kubectlTable.MatchString(text) {
 		return nil, errors.New("is a table as kubectl get prints it: add -o yaml there")
 	}
 	fields, ok := content.(map[string]any)
@@ -372,20 +372,20 @@ func object(content any) (*unstructured.Unstructured, error) {
 }
 
 // kubectlTable matches the header of kubectl's table output.
-var tabular = regexp.MustCompile(`^(NAMESPACE\s+)?NAME\s`)
+var kubectlTable = regexp.MustCompile(`^(NAMESPACE\s+)?NAME\s`)
 
 // helmPlaceholder matches template actions that use Helm's own objects and functions
 // (https://helm.sh/docs/chart_template_guide/builtin_objects/). Analysis templates and annotations
 // for agents use {{ }} too.
-var helm = regexp.MustCompile(`\{\{[^}]*(\.(Values|Release|Chart|Capabilities|Files|Template)\b|\binclude\s)`)
+var helmPlaceholder = regexp.MustCompile(`\{\{[^}]*(\.(Values|Release|Chart|Capabilities|Files|Template)\b|\binclude\s)`)
 
 // errorLine matches the line number in a parser error, which counts from the start of the document.
-var lineOf = regexp.MustCompile(`\bline (\d+): ?`)
+var errorLine = regexp.MustCompile(`\bline (\d+): ?`)
 
 // splitLine returns the line that an error names, or 1, and the rest of its text.
 func splitLine(err error) (line int, text string) {
 	line, text = 1, err.Error()
-	if m := lineOf.FindStringSubmatch(text); m != nil {
+	if m := errorLine.FindStringSubmatch(text); m != nil {
 		line, _ = strconv.Atoi(m[1]) // digits only
 		text = strings.Replace(text, m[0], "", 1)
 	}
@@ -396,7 +396,7 @@ func (d document) problem(file string, err error) Remark {
 	line, text := splitLine(err)
 	if strings.HasPrefix(text, "yaml: ") {
 		for _, at := range []int{line, line - 1, 1} { // the parser may report the line after the cause
-			if why := strictyaml.Unseen(d.text, at); why != "" {
+			if why := strictyaml.SyntaxHint(d.text, at); why != "" {
 				line, text = at, text+why
 				break
 			}

@@ -22,21 +22,21 @@ type source struct {
 }
 
 // textRef identifies an object by its document and its index in it.
-type written struct {
+type textRef struct {
 	*source
 	item int
 }
 
 // Find returns the position of a field, or of its nearest ancestor if the field is not set.
-func (o Object) Find(path ...string) yamlpos.Place { return o.Finder()(path...) }
+func (o Object) Find(path ...string) yamlpos.Position { return o.Finder()(path...) }
 
 // Finder returns a function like Find that parses the text only once.
-func (o Object) Finder() func(path ...string) yamlpos.Place {
-	if o.written == nil {
-		return func(...string) yamlpos.Place { return yamlpos.Place{Line: o.Line} }
+func (o Object) Finder() func(path ...string) yamlpos.Position {
+	if o.textRef == nil {
+		return func(...string) yamlpos.Position { return yamlpos.Position{Line: o.Line} }
 	}
-	parsed, above := o.written.parse()
-	return func(path ...string) yamlpos.Place {
+	parsed, above := o.textRef.parse()
+	return func(path ...string) yamlpos.Position {
 		found := parsed.Find(slices.Concat(above, path)...)
 		found.Depth = max(0, found.Depth-len(above))
 		return found
@@ -44,7 +44,7 @@ func (o Object) Finder() func(path ...string) yamlpos.Place {
 }
 
 // parse returns the object's text, and the object's path in it.
-func (w *written) parse() (parsed *yamlpos.Text, above []string) {
+func (w *textRef) parse() (parsed *yamlpos.Source, above []string) {
 	text, item := w.text()
 	parsed, _ = yamlpos.Parse(text.text, text.line) // it parsed before
 	above = []string{"items", strconv.Itoa(item)}
@@ -55,7 +55,7 @@ func (w *written) parse() (parsed *yamlpos.Text, above []string) {
 }
 
 // text returns the smallest text that holds the object, and the object's index in it.
-func (w *written) text() (document, int) {
+func (w *textRef) text() (document, int) {
 	w.once.Do(func() {
 		if w.objects > 1 {
 			w.items = w.split()
@@ -71,7 +71,7 @@ func (w *written) text() (document, int) {
 // size.
 func (d document) split() []document {
 	if d.text[0] != '{' && d.text[0] != '[' {
-		_, items := d.pieces()
+		_, items := d.splitList()
 		return items
 	}
 	s := splitter{Decoder: json.NewDecoder(bytes.NewReader(d.text)), all: d.text, rest: d}

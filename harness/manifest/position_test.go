@@ -51,20 +51,20 @@ func TestFieldsOfObjectsHaveTheirLines(t *testing.T) {
 	}
 }
 
-func TestWhatWasMadeHasOneLine(t *testing.T) {
+func TestGeneratedObjectsHaveOneLine(t *testing.T) {
 	t.Parallel()
-	if got := (Object{Line: 7}).Find("spec"); got != (yamlpos.Place{Line: 7}) {
+	if got := (Object{Line: 7}).Find("spec"); got != (yamlpos.Position{Line: 7}) {
 		t.Errorf("%+v", got)
 	}
 }
 
 // When one chart is rendered for two environments, each Rollout gets the objects of its own.
-func TestARolloutMeetsWhatItsClusterHas(t *testing.T) {
+func TestObjectsAreMatchedByRendering(t *testing.T) {
 	t.Parallel()
 	scaler := "apiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {name: %s, namespace: shop}\nspec: {maxReplicas: %d, scaleTargetRef: {kind: Rollout, name: %s}}\n"
 	routed := strings.Replace(rollout, "canary: {", "canary: {stableService: web, ", 1)
 	service := "---\napiVersion: v1\nkind: Service\nmetadata: {name: web, namespace: shop}\n---\n"
-	all := &Found{}
+	all := &Parsed{}
 	for rendering, text := range map[string]string{
 		"prod": routed + service + fmt.Sprintf(scaler, "cart", 360, "cart"), "stage": routed + service + fmt.Sprintf(scaler, "cart", 1, "cart"), "dev": routed, "": fmt.Sprintf(scaler, "other", 9, "other"),
 	} {
@@ -73,20 +73,20 @@ func TestARolloutMeetsWhatItsClusterHas(t *testing.T) {
 			all.Objects = append(all.Objects, o)
 		}
 	}
-	f, err := all.Fleet("")
+	f, err := all.Group("")
 	if err != nil || len(f.Rollouts) != 3 || len(f.Problems) > 0 {
 		t.Fatalf("%d Rollouts, problems %v, %v", len(f.Rollouts), f.Problems, err)
 	}
 	for _, ro := range f.Rollouts {
 		most := 0
 		if s := f.Scaler(ro); s != nil {
-			most = s.Most
+			most = s.Max
 		}
 		// An environment does not borrow another's autoscaler, but its references still resolve.
 		if want := map[string]int{"prod": 360, "stage": 1}[ro.Rendering]; most != want {
 			t.Errorf("%s scales up to %d, want %d", ro.Rendering, most, want)
 		}
-		if web := f.Referred(ro, "Service", "web"); web == nil || ro.Rendering != "dev" && web.Rendering != ro.Rendering {
+		if web := f.Resolve(ro, "Service", "web"); web == nil || ro.Rendering != "dev" && web.Rendering != ro.Rendering {
 			t.Errorf("%s has %v", ro.Rendering, web)
 		}
 	}

@@ -23,7 +23,7 @@ const (
 
 // MayHideWorkload reports whether the document with this problem may contain a workload. Documents
 // that are not manifests do not, and duplicates are in Set.DuplicateRollouts.
-func (r Remark) Hides() bool {
+func (r Remark) MayHideWorkload() bool {
 	return r.Text != noObject && r.Text != noKind && !strings.Contains(r.Text, notLoaded)
 }
 
@@ -36,7 +36,7 @@ func Review(problems []Remark) (notes []string, err error) {
 	for _, p := range problems {
 		switch {
 		case p.Text == noObject || p.Text == noKind:
-		case !p.Hides() || p.Text == isKustomization || p.Text == isChartFile || strings.HasPrefix(p.Text, isChart):
+		case !p.MayHideWorkload() || p.Text == isKustomization || p.Text == isChartFile || strings.HasPrefix(p.Text, isChart):
 			notes = append(notes, p.String())
 		default:
 			return nil, fmt.Errorf("%s; fix or remove this document, because it may affect the result", p)
@@ -70,9 +70,9 @@ func invalidCompanion(o Object) (field []string, err error) {
 		}
 	}
 	if s, ok := ScalerOf(o); ok {
-		for _, at := range []string{s.LeastAt, s.MostAt} {
+		for _, at := range []string{s.MinField, s.MaxField} {
 			field = strings.Split(at, ".")
-			switch value := Mapping(o.Object, "spec")[field[1]]; value.(type) {
+			switch value := MapAt(o.Object, "spec")[field[1]]; value.(type) {
 			case nil, int64:
 			default:
 				return field, fmt.Errorf("%s: %s is %#v, expected an integer without quotes", o, at, value)

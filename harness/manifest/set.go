@@ -27,13 +27,13 @@ type Object struct {
 	// such as those of two environments. It is empty for plain manifests.
 	Rendering string
 	// InvalidReason is why the API server or the controller would reject a Rollout, or "".
-	Flaw string
+	InvalidReason string
 	// UnhealthyReason is why a Rollout cannot become healthy with the objects in the set, or "".
-	Doubt string
+	UnhealthyReason string
 	// Exported reports that the object comes from a cluster and includes fields set by controllers.
 	Exported bool
 	// textRef locates the object in its document. It is nil for generated objects.
-	written *written
+	textRef *textRef
 	// duplicates lists the keys that occur twice in its text; nil if there are none.
 	duplicates *[]FieldWarning
 }
@@ -44,7 +44,7 @@ func (o Object) WithoutSource() Object {
 }
 
 // Location returns the file and line, such as "shop/cart.yaml:12".
-func (o Object) Place() string { return fmt.Sprintf("%s:%d", o.File, o.Line) }
+func (o Object) Location() string { return fmt.Sprintf("%s:%d", o.File, o.Line) }
 
 // String returns the kind and name, such as "Rollout shop/cart".
 func (o Object) String() string {
@@ -63,16 +63,16 @@ type Remark struct {
 func (r Remark) String() string { return r.Place + ": " + r.Text }
 
 // Set holds the objects read from a path, grouped by their role.
-type Fleet struct {
+type Set struct {
 	Rollouts []Object
 	// DuplicateRollouts have the same name as a loaded Rollout, for example in another environment.
-	Twins []Object
+	DuplicateRollouts []Object
 	// Workloads are the Deployments and StatefulSets that no Rollout refers to.
 	Workloads []Object
 	// Companions are all autoscalers and PodDisruptionBudgets, also those that select no workload.
 	Companions []Object
 	// Dependencies are the objects to create before the Rollouts, in order.
-	Others []Object
+	Dependencies []Object
 	// LeftOut lists objects of known kinds that are not needed when pods are simulated.
 	LeftOut []Remark
 	// Unknown lists objects of kinds that Reckon does not load.
@@ -81,36 +81,36 @@ type Fleet struct {
 	Problems []Remark
 	// Unavailable lists deployed sources that cannot be read here, such as charts in other
 	// repositories.
-	Unseen []Remark
+	Unavailable []Remark
 	// Digest is a hash of the loaded objects and their locations. It is empty for the result of
 	// Collect.
 	Digest string
 
 	// byName indexes Dependencies. Each rendering may have its own object with a given name.
-	named map[string][]Object
+	byName map[string][]Object
 	// scalers indexes autoscalers by their target.
 	scalers map[string][]Scaler
 	// pdbs indexes PodDisruptionBudgets by namespace and by one label of their selector, if it has
 	// any.
-	budgets map[[3]string][]Object
+	pdbs map[[3]string][]Object
 	// filesByName maps the name of a workload to the files that define it.
-	namesakes map[string][]string
+	filesByName map[string][]string
 }
 
 // Read reads a directory, a file or standard input, keeping the order of files and documents.
 // Objects without a namespace get the given one. It fails if the path is unreadable or has no
 // Rollout; errors in single files and documents are listed in Problems.
-func Read(path, namespace string) (*Fleet, error) {
-	found, err := find(path, namespace)
+func Read(path, namespace string) (*Set, error) {
+	found, err := readPath(path, namespace)
 	if err != nil {
 		return nil, err
 	}
-	return found.identified(namespace)
+	return found.groupWithDigest(namespace)
 }
 
 // readPath reads the manifests at a path and names files relative to it. Without a default
 // namespace, objects that have none get the one of their file, as in check.
-func find(path, namespace string) (*Found, error) {
+func readPath(path, namespace string) (*Parsed, error) {
 	repo, err := repofs.New("")
 	if err != nil {
 		return nil, err
@@ -129,7 +129,7 @@ func find(path, namespace string) (*Found, error) {
 	if err := r.open(path); err != nil {
 		return nil, err
 	}
-	found := r.found()
+	found := r.parseAll()
 	if namespace == "" {
 		found.ShareNamespaces()
 	}
@@ -137,18 +137,18 @@ func find(path, namespace string) (*Found, error) {
 }
 
 // NewSet returns a set of generated objects.
-func Of(objects []*unstructured.Unstructured, namespace string) (*Fleet, error) {
-	found := &Found{Objects: make([]Object, len(objects))}
+func NewSet(objects []*unstructured.Unstructured, namespace string) (*Set, error) {
+	found := &Parsed{Objects: make([]Object, len(objects))}
 	for i, o := range objects {
 		found.Objects[i] = Object{Unstructured: o, File: "generated", Line: i + 1}
 	}
-	return found.identified(namespace)
+	return found.groupWithDigest(namespace)
 }
 
 // Parsed holds objects in the order in which they were read, before they are grouped.
-type Found struct {
-	Objects          []Object
-	Problems, Unseen []Remark
+type Parsed struct {
+	Objects               []Object
+	Problems, Unavailable []Remark
 	// Charts are the directories of Helm charts. Their files were not read; the caller renders
 	// them.
 	Charts []string
@@ -157,55 +157,55 @@ type Found struct {
 // Collect reads several files and directories, or standard input. Paths are relative to the base
 // directory of repo, and locations keep the paths as given. It reads only the metadata of objects
 // that do not affect a workload's behaviour, such as Services.
-func Collect(repo *repofs.FS, paths ...string) (*Found, error) {
-	r := &reader{seen: map[string]bool{}, repo: repo, rendered: true}
+func Collect(repo *repofs.FS, paths ...string) (*Parsed, error) {
+	r := &reader{seen: map[string]bool{}, repo: repo, skipCharts: true}
 	for _, path := range paths {
 		if err := r.open(path); err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
 	}
-	return r.found(), nil
+	return r.parseAll(), nil
 }
 
 // Parse parses manifests from memory in the same way as Collect.
-func Parse(name string, text []byte) *Found {
+func Parse(name string, text []byte) *Parsed {
 	f := &file{name: name, text: text, namesOnly: true}
 	f.parse()
-	return &f.Found
+	return &f.Parsed
 }
 
 // Group sorts the objects into a Set. Objects without a namespace get the given one. It fails if
 // there is no Rollout, Deployment or StatefulSet.
-func (found *Found) Fleet(namespace string) (*Fleet, error) {
-	f := &Fleet{Problems: found.Problems, Unseen: found.Unseen}
-	f.sort(found.Objects, namespace)
-	if f.gather(found.Objects, namespace); len(f.Rollouts)+len(f.Workloads) == 0 {
+func (found *Parsed) Group(namespace string) (*Set, error) {
+	f := &Set{Problems: found.Problems, Unavailable: found.Unavailable}
+	f.classify(found.Objects, namespace)
+	if f.indexWorkloads(found.Objects, namespace); len(f.Rollouts)+len(f.Workloads) == 0 {
 		return nil, f.noRollout()
 	}
 	return f, nil
 }
 
-func (f *Fleet) noRollout() error {
-	return fmt.Errorf("the fleet has no Rollout: expected manifests of kind Rollout, below a directory in files that end with %s%s", strings.Join(extensions, ", "), f.first())
+func (f *Set) noRollout() error {
+	return fmt.Errorf("the fleet has no Rollout: expected manifests of kind Rollout, below a directory in files that end with %s%s", strings.Join(extensions, ", "), f.firstProblem())
 }
 
 // groupWithDigest is Group for callers that need at least one Rollout and the digest.
-func (found *Found) identified(namespace string) (*Fleet, error) {
-	f, err := found.Fleet(namespace)
+func (found *Parsed) groupWithDigest(namespace string) (*Set, error) {
+	f, err := found.Group(namespace)
 	if err != nil {
 		return nil, err
 	}
 	if len(f.Rollouts) == 0 {
 		return nil, f.noRollout()
 	}
-	f.Digest = digest(slices.Concat(f.Others, f.Rollouts))
+	f.Digest = digest(slices.Concat(f.Dependencies, f.Rollouts))
 	return f, nil
 }
 
 // firstProblem describes the most likely reason why nothing was loaded. Input that must be rendered
 // first takes precedence.
-func (f *Fleet) first() string {
-	all := slices.Concat(f.Problems, f.Unseen, f.Unknown)
+func (f *Set) firstProblem() string {
+	all := slices.Concat(f.Problems, f.Unavailable, f.Unknown)
 	if len(all) == 0 {
 		return ""
 	}
@@ -215,12 +215,12 @@ func (f *Fleet) first() string {
 
 func digest(objects []Object) string {
 	lines := make([]string, len(objects))
-	each(len(objects), func(i int) {
+	parallelFor(len(objects), func(i int) {
 		raw, err := json.Marshal(objects[i].Object)
 		if err != nil {
 			panic(err) // anything read from YAML can be marshalled
 		}
-		lines[i] = fmt.Sprintf("%s %s\n", objects[i].Place(), raw)
+		lines[i] = fmt.Sprintf("%s %s\n", objects[i].Location(), raw)
 	})
 	sum := sha256.New()
 	for _, line := range lines {

@@ -38,7 +38,7 @@ func asJSON(name string) string {
 }
 
 // read writes files to a temporary directory and reads it.
-func read(t *testing.T, texts map[string]string) (*Fleet, error) {
+func read(t *testing.T, texts map[string]string) (*Set, error) {
 	t.Helper()
 	return Read(write(t, texts), "drill")
 }
@@ -75,8 +75,8 @@ func TestDocumentsAreRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	var got []string
-	for _, o := range slices.Concat(f.Rollouts, f.Others) {
-		got = append(got, o.String()+" "+o.Place())
+	for _, o := range slices.Concat(f.Rollouts, f.Dependencies) {
+		got = append(got, o.String()+" "+o.Location())
 	}
 	if want := []string{"Rollout drill/one a.json:1", "Rollout shop/cart b/cart.yaml:5", "Service drill/cart b/cart.yaml:13"}; !slices.Equal(got, want) {
 		t.Errorf("read %q, want %q", got, want)
@@ -163,11 +163,11 @@ func TestTheDigestIsOfWhatIsLoaded(t *testing.T) {
 }
 
 // rollouts returns the names of a set's Rollouts, with "?" after those that cannot become healthy.
-func rollouts(f *Fleet) string {
+func rollouts(f *Set) string {
 	var out []string
 	for _, ro := range f.Rollouts {
 		name := ro.GetName()
-		if ro.Doubt != "" {
+		if ro.UnhealthyReason != "" {
 			name += "?"
 		}
 		out = append(out, name)
@@ -217,7 +217,7 @@ func TestNoDocumentIsLost(t *testing.T) {
 }
 
 // Parse keeps Rollouts whole, however their kind is quoted, and only the metadata of a Service.
-func TestOfACollectedFleetTheRolloutsAreWhole(t *testing.T) {
+func TestParseKeepsRolloutsWhole(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []string{"kind: Rollout", "kind: Rollout # a canary", `"kind": "Rollout"`, "kind: 'Rollout'", "kind:   Rollout  ", "kind: &k Rollout", "kind: !!str Rollout", "kind: >-\n  Rollout"} {
 		found := Parse("x", []byte(strings.Replace(rollout, "kind: Rollout", kind, 1)+"---\napiVersion: v1\nkind: Service\nmetadata:\n  name: cart\nspec: {ports: []}\n"))
@@ -227,7 +227,7 @@ func TestOfACollectedFleetTheRolloutsAreWhole(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoValidRolloutIsInDoubt(t *testing.T) {
+func TestInvalidRolloutsAreMarked(t *testing.T) {
 	t.Parallel()
 	change := func(from, to string) string { return strings.Replace(rollout, from, to, 1) }
 	for name, c := range map[string]struct{ text, want string }{
@@ -251,7 +251,7 @@ func TestWhatIsNoValidRolloutIsInDoubt(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := f.Rollouts[0].Doubt; !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			if got := f.Rollouts[0].UnhealthyReason; !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 				t.Errorf("doubt %q, want %q", got, c.want)
 			}
 		})
@@ -278,7 +278,7 @@ func TestAVirtualServiceOfAnotherNamespaceIsFound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if doubt := f.Rollouts[0].Doubt; doubt != "" {
+	if doubt := f.Rollouts[0].UnhealthyReason; doubt != "" {
 		t.Error(doubt)
 	}
 }
@@ -320,7 +320,7 @@ func TestAFileIsAFleet(t *testing.T) {
 	t.Parallel()
 	dir := write(t, map[string]string{"export.txt": named("a"), "other.yaml": named("b")})
 	f, err := Read(filepath.Join(dir, "export.txt"), "drill")
-	if err != nil || rollouts(f) != "a" || f.Rollouts[0].Place() != "export.txt:1" {
+	if err != nil || rollouts(f) != "a" || f.Rollouts[0].Location() != "export.txt:1" {
 		t.Errorf("%+v, %v", f, err)
 	}
 	for path, want := range map[string]string{"gone": "no such file or directory", "*.yaml": "a shell replaces no ~ or * behind a ="} {
@@ -367,7 +367,7 @@ func TestAChartBesideManifests(t *testing.T) {
 }
 
 // The cost of reading a List grows linearly with its length.
-func TestAListIsReadInTheTimeOfItsLength(t *testing.T) {
+func TestListParsingIsLinear(t *testing.T) {
 	cost := func(rollouts int) float64 {
 		text := "apiVersion: v1\nitems:\n"
 		for i := range rollouts {
@@ -402,9 +402,9 @@ func TestAutoscalersAreFoundByWhatTheyScaleAndWhereTheyStand(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := map[string]string{}
-	for _, ro := range slices.Concat(f.Rollouts, f.Twins) {
+	for _, ro := range slices.Concat(f.Rollouts, f.DuplicateRollouts) {
 		if s := f.Scaler(ro); s != nil {
-			got[ro.File] = fmt.Sprintf("%d to %d by %s", s.Least, s.Most, s.MostAt)
+			got[ro.File] = fmt.Sprintf("%d to %d by %s", s.Min, s.Max, s.MaxField)
 		}
 	}
 	want := map[string]string{"prod/cart.yaml": "1 to 360 by spec.maxReplicas", "stage/cart.yaml": "1 to 1 by spec.maxReplicas", "pay.yaml": "0 to 100 by spec.maxReplicaCount"}

@@ -100,9 +100,9 @@ func BenchmarkRead(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		f, err := found.Fleet("")
-		if err != nil || len(f.Rollouts) != 10_000 || f.Rollouts[0].Doubt != "" {
-			b.Fatalf("%d Rollouts, %q, %v", len(f.Rollouts), f.Rollouts[0].Doubt, err)
+		f, err := found.Group("")
+		if err != nil || len(f.Rollouts) != 10_000 || f.Rollouts[0].UnhealthyReason != "" {
+			b.Fatalf("%d Rollouts, %q, %v", len(f.Rollouts), f.Rollouts[0].UnhealthyReason, err)
 		}
 	}
 }

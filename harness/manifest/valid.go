@@ -17,21 +17,21 @@ import (
 // InvalidReason returns why the API server or the controller would reject a Rollout, or "". It
 // finds unrendered templates, fields of the wrong type, and specs that the controller calls
 // InvalidSpec.
-func Flaw(ro Object) string {
-	if unrendered(ro.Object) {
+func InvalidReason(ro Object) string {
+	if isUnrendered(ro.Object) {
 		return "it is a Helm template: render it first"
 	}
 	if wrong := validation.IsDNS1123Subdomain(ro.GetName()); len(wrong) > 0 {
 		return fmt.Sprintf("it is not valid: its name is %q: %s", ro.GetName(), wrong[0])
 	}
 	var typed v1alpha1.Rollout
-	if err := Typed(ro.Object, &typed); err != nil {
+	if err := Convert(ro.Object, &typed); err != nil {
 		return "it is not valid: " + err.Error()
 	}
 	if typed.Spec.Selector == nil && typed.Spec.WorkloadRef == nil {
 		return "it has neither spec.selector nor spec.workloadRef, as a patch of Kustomize: render it first"
 	}
-	if text := invalid(&typed.Spec); text != "" {
+	if text := specViolation(&typed.Spec); text != "" {
 		return "it is not valid: " + text
 	}
 	return ""
@@ -39,7 +39,7 @@ func Flaw(ro Object) string {
 
 // Convert converts an unstructured object to its API type. Unlike the standard converter, it names
 // the field that has the wrong type.
-func Typed(object map[string]any, into any) error {
+func Convert(object map[string]any, into any) error {
 	err := runtime.DefaultUnstructuredConverter.FromUnstructured(object, into)
 	if err == nil {
 		return nil
@@ -52,15 +52,15 @@ func Typed(object map[string]any, into any) error {
 }
 
 // isUnrendered reports whether any string in v still holds a Helm template action.
-func unrendered(v any) bool {
+func isUnrendered(v any) bool {
 	switch v := v.(type) {
 	case string:
-		return strings.Contains(v, "{{") && helm.MatchString(v)
+		return strings.Contains(v, "{{") && helmPlaceholder.MatchString(v)
 	case []any:
-		return slices.ContainsFunc(v, unrendered)
+		return slices.ContainsFunc(v, isUnrendered)
 	case map[string]any:
 		for _, item := range v {
-			if unrendered(item) {
+			if isUnrendered(item) {
 				return true
 			}
 		}
@@ -70,7 +70,7 @@ func unrendered(v any) bool {
 
 // specViolation returns the first commonly broken validation rule that a spec breaks, or ""
 // (pkg/apis/rollouts/validation/validation.go:98, v1.8.3).
-func invalid(spec *v1alpha1.RolloutSpec) string {
+func specViolation(spec *v1alpha1.RolloutSpec) string {
 	canary, blueGreen := spec.Strategy.Canary, spec.Strategy.BlueGreen
 	switch {
 	case canary == nil && blueGreen == nil:

@@ -12,7 +12,7 @@ type Workloads struct {
 	// Objects are in the order in which they must be created.
 	Objects []Object
 	// ScaledObjects are KEDA's autoscalers, which are not created.
-	Keda []Object
+	ScaledObjects []Object
 	// LeftOut lists objects that have an owner or that simulated pods do not need. Problems lists
 	// unreadable documents.
 	LeftOut, Problems []Remark
@@ -21,7 +21,7 @@ type Workloads struct {
 }
 
 // builtinKinds are the kinds in Workloads with their API groups, in creation order.
-var own = []struct{ kind, group string }{
+var builtinKinds = []struct{ kind, group string }{
 	{"Namespace", ""}, {"PriorityClass", "scheduling.k8s.io"}, {"ServiceAccount", ""}, {"Service", ""}, {"PodDisruptionBudget", "policy"},
 	{"Deployment", "apps"}, {"ReplicaSet", "apps"}, {"StatefulSet", "apps"}, {"DaemonSet", "apps"}, {"Job", "batch"}, {"CronJob", "batch"},
 	{"HorizontalPodAutoscaler", "autoscaling"},
@@ -30,13 +30,13 @@ var own = []struct{ kind, group string }{
 // ReadWorkloads is like Read for built-in workloads. It fails if the path is unreadable or has
 // nothing that creates pods.
 func ReadWorkloads(path, namespace string) (*Workloads, error) {
-	found, err := find(path, namespace)
+	found, err := readPath(path, namespace)
 	if err != nil {
 		return nil, err
 	}
 	out := workloadsOf(found.Objects, namespace)
 	if out.Problems = append(found.Problems, out.Problems...); !slices.ContainsFunc(out.Objects, makesPods) {
-		return nil, fmt.Errorf("there is no Deployment, StatefulSet, DaemonSet, Job or CronJob%s", (&Fleet{Problems: out.Problems}).first())
+		return nil, fmt.Errorf("there is no Deployment, StatefulSet, DaemonSet, Job or CronJob%s", (&Set{Problems: out.Problems}).firstProblem())
 	}
 	return out, nil
 }
@@ -47,7 +47,7 @@ func makesPods(o Object) bool {
 }
 
 // NewWorkloads returns the workloads among generated objects.
-func WorkloadsOf(objects []*unstructured.Unstructured, namespace string) *Workloads {
+func NewWorkloads(objects []*unstructured.Unstructured, namespace string) *Workloads {
 	all := make([]Object, len(objects))
 	for i, o := range objects {
 		all[i] = Object{Unstructured: o, File: "generated", Line: i + 1}
@@ -59,13 +59,13 @@ func workloadsOf(all []Object, namespace string) *Workloads {
 	out := &Workloads{}
 	seen := map[string]Object{}
 	place := func(o Object) int {
-		return slices.IndexFunc(own, func(k struct{ kind, group string }) bool {
+		return slices.IndexFunc(builtinKinds, func(k struct{ kind, group string }) bool {
 			return k.kind == o.GetKind() && k.group == o.GroupVersionKind().Group
 		})
 	}
 	for _, o := range all {
 		if o.GetKind() == "ScaledObject" {
-			out.Keda = append(out.Keda, o)
+			out.ScaledObjects = append(out.ScaledObjects, o)
 		}
 		made := len(o.GetOwnerReferences()) > 0
 		why := ""
@@ -74,16 +74,16 @@ func workloadsOf(all []Object, namespace string) *Workloads {
 			why = "its owner makes it"
 		case place(o) < 0:
 			why = "not needed, pods are simulated"
-		case o.GetKind() == "HorizontalPodAutoscaler" && scales(o) == "Rollout":
+		case o.GetKind() == "HorizontalPodAutoscaler" && targetKind(o) == "Rollout":
 			why = "it scales a Rollout"
 		}
 		if why != "" {
-			out.LeftOut = append(out.LeftOut, Remark{o.Place(), o.String() + ": " + why})
+			out.LeftOut = append(out.LeftOut, Remark{o.Location(), o.String() + ": " + why})
 			continue
 		}
-		settle(&o, namespace)
+		normalize(&o, namespace)
 		if first, twice := seen[o.String()]; twice {
-			out.Problems = append(out.Problems, Remark{o.Place(), fmt.Sprintf("%s was read from %s already: this one %s", o, first.Place(), notLoaded)})
+			out.Problems = append(out.Problems, Remark{o.Location(), fmt.Sprintf("%s was read from %s already: this one %s", o, first.Location(), notLoaded)})
 			continue
 		}
 		seen[o.String()] = o

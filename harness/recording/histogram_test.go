@@ -8,7 +8,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-func TestBucketsAreThoseOfAnHDRHistogramOfTwoDigits(t *testing.T) {
+func TestBucketsMatchHDRHistogram(t *testing.T) {
 	t.Parallel()
 	for us, want := range map[int64]int64{
 		-5: 0, 0: 0, 1: 1, 255: 255, 256: 256, 257: 256, 258: 258, 511: 510, 512: 512, 515: 512, 1023: 1020, 1024: 1024, 1031: 1024, 1_000_000: 999_424,

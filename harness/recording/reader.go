@@ -21,7 +21,7 @@ import (
 var (
 	ErrFormat = errors.New("not a recording of format " + Format)
 	// ErrTruncated means that the file ends without a trailer.
-	ErrCut = errors.New("the recording was cut: it has no trailer")
+	ErrTruncated = errors.New("the recording was cut: it has no trailer")
 	// ErrEdited means that the trailer's counts or digest do not match the content.
 	ErrEdited = errors.New("the recording was edited: its digest does not match")
 )
@@ -31,61 +31,61 @@ const maxLine = 16 << 20
 
 // A small compressed file can expand without bound, so the reader limits what it decompresses.
 const (
-	maxBytes = 8 << 30
-	maxFacts = 20_000_000
+	maxBytes   = 8 << 30
+	maxRecords = 20_000_000
 )
 
 // ErrTooLarge is returned for a recording that exceeds the reader's limits.
-var ErrTooLarge = fmt.Errorf("the recording exceeds the limit of %d records or %d GiB uncompressed", maxFacts, maxBytes>>30)
+var ErrTooLarge = fmt.Errorf("the recording exceeds the limit of %d records or %d GiB uncompressed", maxRecords, maxBytes>>30)
 
 // unknownFormatError reports a recording that another version of reckon wrote.
-type otherFormat struct{ format string }
+type unknownFormatError struct{ format string }
 
-func (e *otherFormat) Error() string {
-	if strings.HasPrefix(e.format, family) {
+func (e *unknownFormatError) Error() string {
+	if strings.HasPrefix(e.format, formatPrefix) {
 		return fmt.Sprintf("a recording of format %q, which a newer reckon made: this one reads %s, update it", e.format, Format)
 	}
 	return ErrFormat.Error()
 }
 
-func (*otherFormat) Unwrap() error { return ErrFormat }
+func (*unknownFormatError) Unwrap() error { return ErrFormat }
 
 // formatPrefix is the common prefix of all format versions.
-const family = "reckon/recording/v"
+const formatPrefix = "reckon/recording/v"
 
 // Reader reads a recording one record at a time and holds only one line in memory.
 type Reader struct {
 	Header  Header
 	trailer *Trailer
 
-	zr    *zstd.Decoder
-	lines *bufio.Reader
-	long  []byte
-	hash  hash.Hash
-	facts int64
-	bytes int64
+	zr      *zstd.Decoder
+	lines   *bufio.Reader
+	long    []byte
+	hash    hash.Hash
+	records int64
+	bytes   int64
 }
 
 // NewReader reads the header. It returns ErrFormat for anything that is not a
 // recording of this format. Close releases the decompressor.
 func NewReader(r io.Reader) (*Reader, error) {
-	zr, err := zstd.NewReader(r, options...)
+	zr, err := zstd.NewReader(r, decoderOptions...)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %v", ErrFormat, err)
 	}
-	rd, err := begin(zr)
+	rd, err := openReader(zr)
 	if err != nil {
 		zr.Close()
 	}
 	return rd, err
 }
 
-var options = []zstd.DOption{zstd.WithDecoderMaxMemory(256 << 20), zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true)}
+var decoderOptions = []zstd.DOption{zstd.WithDecoderMaxMemory(256 << 20), zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true)}
 
 // decompressors pools zstd decoders for ReadHeader. Allocating a decoder is 90 % of the cost of
 // reading a header.
 var decompressors = sync.Pool{New: func() any {
-	zr, err := zstd.NewReader(nil, options...)
+	zr, err := zstd.NewReader(nil, decoderOptions...)
 	if err != nil {
 		panic(err) // the options are fixed
 	}
@@ -103,14 +103,14 @@ func ReadHeader(r io.Reader) (Header, error) {
 	if err := zr.Reset(r); err != nil {
 		return Header{}, fmt.Errorf("%w: %v", ErrFormat, err)
 	}
-	rd, err := begin(zr)
+	rd, err := openReader(zr)
 	if err != nil {
 		return Header{}, err
 	}
 	return rd.Header, nil
 }
 
-func begin(zr *zstd.Decoder) (*Reader, error) {
+func openReader(zr *zstd.Decoder) (*Reader, error) {
 	rd := &Reader{zr: zr, lines: bufio.NewReaderSize(zr, 256<<10), hash: sha256.New()}
 	text, err := rd.next()
 	if err != nil {
@@ -119,11 +119,11 @@ func begin(zr *zstd.Decoder) (*Reader, error) {
 	var l line
 	if err := json.Unmarshal(text, &l); err != nil || l.Header == nil || l.Header.Format != Format {
 		if err == nil && l.Header != nil {
-			return nil, &otherFormat{l.Header.Format}
+			return nil, &unknownFormatError{l.Header.Format}
 		}
 		return nil, ErrFormat
 	}
-	rd.account(text)
+	rd.hashLine(text)
 	rd.Header = *l.Header
 	return rd, nil
 }
@@ -133,39 +133,39 @@ func (r *Reader) Close() { r.zr.Close() }
 
 // Next returns the next record. It returns io.EOF after it has verified the trailer, ErrTruncated
 // if the trailer is missing, and ErrEdited if the content was modified.
-func (r *Reader) Next() (Fact, error) {
+func (r *Reader) Next() (Record, error) {
 	text, err := r.next()
 	switch {
 	case errors.Is(err, io.EOF):
-		return Fact{}, ErrCut
+		return Record{}, ErrTruncated
 	case err != nil:
-		return Fact{}, fmt.Errorf("%w: after %d facts: %v", ErrCut, r.facts, err)
+		return Record{}, fmt.Errorf("%w: after %d facts: %v", ErrTruncated, r.records, err)
 	}
 	var l line
-	if !r.object(text, &l) {
+	if !r.parseObjectLine(text, &l) {
 		l = line{}
 		if err := json.Unmarshal(text, &l); err != nil {
-			return Fact{}, fmt.Errorf("%w: fact %d: %v", ErrEdited, r.facts+1, err)
+			return Record{}, fmt.Errorf("%w: fact %d: %v", ErrEdited, r.records+1, err)
 		}
 	}
 	if l.Trailer != nil {
-		return Fact{}, r.end(*l.Trailer)
+		return Record{}, r.verifyTrailer(*l.Trailer)
 	}
-	r.account(text)
-	if r.facts++; r.facts > maxFacts || r.bytes > maxBytes {
-		return Fact{}, ErrTooLarge
+	r.hashLine(text)
+	if r.records++; r.records > maxRecords || r.bytes > maxBytes {
+		return Record{}, ErrTooLarge
 	}
-	return l.Fact, nil
+	return l.Record, nil
 }
 
 // Trailer returns the trailer once Next has returned io.EOF, nil before.
 func (r *Reader) Trailer() *Trailer { return r.trailer }
 
-func (r *Reader) end(t Trailer) error {
-	want := Trailer{Facts: r.facts, Bytes: r.bytes, EndNS: t.EndNS}
-	want.Digest = seal(r.hash, want)
+func (r *Reader) verifyTrailer(t Trailer) error {
+	want := Trailer{Facts: r.records, Bytes: r.bytes, EndNS: t.EndNS}
+	want.Digest = finishDigest(r.hash, want)
 	if t != want {
-		return fmt.Errorf("%w (%d of %d facts read)", ErrEdited, r.facts, t.Facts)
+		return fmt.Errorf("%w (%d of %d facts read)", ErrEdited, r.records, t.Facts)
 	}
 	if _, err := r.lines.ReadByte(); !errors.Is(err, io.EOF) {
 		return fmt.Errorf("%w: something follows the trailer", ErrEdited)
@@ -177,12 +177,12 @@ func (r *Reader) end(t Trailer) error {
 // parseObjectLine is the fast path for an object record in the layout that Writer produces, with
 // the body last. It returns false for any other line. Bodies are most of a recording; this scans
 // them once, where encoding/json scans them three times.
-func (r *Reader) object(text []byte, l *line) bool {
+func (r *Reader) parseObjectLine(text []byte, l *line) bool {
 	head, body, ok := bytes.Cut(text, []byte(`,"body":`))
 	if !ok {
 		return false
 	}
-	if body, ok = bytes.CutSuffix(body, []byte(objectEnd)); !ok || !valid(body) {
+	if body, ok = bytes.CutSuffix(body, []byte(objectEnd)); !ok || !isValidJSON(body) {
 		return false
 	}
 	h := cursor{rest: head}
@@ -243,7 +243,7 @@ func (c *cursor) number(form string) uint64 {
 	return n
 }
 
-func (r *Reader) account(text []byte) {
+func (r *Reader) hashLine(text []byte) {
 	r.hash.Write(text)
 	r.bytes += int64(len(text))
 }

@@ -73,30 +73,30 @@ type Cluster struct {
 	Provider string `json:"provider"`
 	Fidelity string `json:"fidelity"`
 	// Capabilities lists the features that the cluster provider supports.
-	Offers []string          `json:"offers,omitempty"`
-	Facts  map[string]string `json:"facts,omitempty"`
+	Capabilities []string          `json:"offers,omitempty"`
+	Facts        map[string]string `json:"facts,omitempty"`
 }
 
 // Names used by runs that execute inside a pod.
 const (
 	// RanInKey is the key in Cluster.Facts that names the pod and node of the run.
-	RanIn = "ran in"
+	RanInKey = "ran in"
 	// PodSampler is the sampler whose late ticks show that the pod was starved of CPU.
 	PodSampler = "pod"
 )
 
 // Record is one observation. Exactly one of the pointers is set.
-type Fact struct {
+type Record struct {
 	// T is the receipt time in nanoseconds since Header.Base, monotonic.
-	T      int64   `json:"t"`
-	Object *Object `json:"object,omitempty"`
-	Step   *Step   `json:"step,omitempty"`
-	Sample *Sample `json:"sample,omitempty"`
-	Call   *Call   `json:"call,omitempty"`
-	Log    *Log    `json:"log,omitempty"`
-	Gap    *Gap    `json:"gap,omitempty"`
-	Late   *Late   `json:"late,omitempty"`
-	Fault  *Fault  `json:"fault,omitempty"`
+	T      int64      `json:"t"`
+	Object *Object    `json:"object,omitempty"`
+	Step   *StepEvent `json:"step,omitempty"`
+	Sample *Sample    `json:"sample,omitempty"`
+	Call   *APICall   `json:"call,omitempty"`
+	Log    *Log       `json:"log,omitempty"`
+	Gap    *Gap       `json:"gap,omitempty"`
+	Late   *LateTick  `json:"late,omitempty"`
+	Fault  *Fault     `json:"fault,omitempty"`
 	// Traffic holds a load client's request results for one interval.
 	Traffic *Traffic `json:"traffic,omitempty"`
 	// Connection is a lifecycle event of a proxy's connection to istiod.
@@ -106,7 +106,7 @@ type Fact struct {
 }
 
 // At returns the receipt time as an offset from Header.Base.
-func (f *Fact) At() time.Duration { return time.Duration(f.T) }
+func (f *Record) At() time.Duration { return time.Duration(f.T) }
 
 // Change is the type of a watch event.
 type Change string
@@ -133,7 +133,7 @@ type Object struct {
 }
 
 // StepEvent marks the start or end of a script step.
-type Step struct {
+type StepEvent struct {
 	Name string `json:"name"`
 	// Phase is "begin" or "end".
 	Phase string `json:"phase"`
@@ -161,9 +161,9 @@ type Traffic struct {
 	FromNS int64 `json:"fromNS"`
 	ToNS   int64 `json:"toNS"`
 	// Due is the number of requests scheduled in the interval.
-	Due      int64     `json:"due"`
-	Answers  []Answer  `json:"answers,omitempty"`
-	Failures []Failure `json:"failures,omitempty"`
+	Due      int64          `json:"due"`
+	Answers  []PodResponses `json:"answers,omitempty"`
+	Failures []Failure      `json:"failures,omitempty"`
 	// LateNS is the maximum delay between a request's scheduled and actual send time.
 	LateNS int64 `json:"lateNS,omitempty"`
 	// Latency is a histogram of the time from a request's scheduled start to its response, in
@@ -173,7 +173,7 @@ type Traffic struct {
 }
 
 // PodResponses counts the requests that one pod served successfully.
-type Answer struct {
+type PodResponses struct {
 	// Version is the value of the pod's reckon.dev/version label.
 	Version string `json:"version"`
 	// Hash is the pod's rollouts-pod-template-hash or pod-template-hash label.
@@ -219,7 +219,7 @@ const (
 	// descriptors.
 	ClientLimit Cause = "client-limit"
 	// OtherCause covers all remaining failures. Failure.Text has the error.
-	Other Cause = "other"
+	OtherCause Cause = "other"
 )
 
 // Bucket is one latency histogram bucket: its lowest value in microseconds and its count.
@@ -257,7 +257,7 @@ type ConnectionEvent string
 
 const (
 	// ProxyStarted means that the proxy has started and is not yet connected.
-	Begun ConnectionEvent = "begun"
+	ProxyStarted ConnectionEvent = "begun"
 	// Connected means that the stream's first response arrived, so istiod admitted it.
 	Connected ConnectionEvent = "connected"
 	// GoAway means that the server sent an HTTP/2 GOAWAY. The stream is still open.
@@ -267,12 +267,12 @@ const (
 	// Rejected means that a connection attempt ended without a response.
 	Rejected ConnectionEvent = "rejected"
 	// ProxyStopped means that the proxy has shut down, along with any connection.
-	Left ConnectionEvent = "left"
+	ProxyStopped ConnectionEvent = "left"
 )
 
 const (
 	// ConnectionsResource is the Gap.Resource for missing connection events.
-	Connections = "connections.xds"
+	ConnectionsResource = "connections.xds"
 	// FleetSampler is the sampler whose late ticks show that the simulated proxies were starved of
 	// CPU, which makes their event times unreliable.
 	FleetSampler = "fleet"
@@ -313,16 +313,16 @@ const (
 	// "target") of a route (label "route"), in percent.
 	DeliveredWeight = "delivered_weight"
 	// DeliveredResource is the Gap.Resource for interruptions of the xDS stream from istiod.
-	Delivered = "delivered.xds"
+	DeliveredResource = "delivered.xds"
 )
 
 // CFS metrics of a container with a CPU limit, named as the kubelet exports them. For a local
 // process they are read from its cgroup.
 const (
-	CPUPeriods   = "container_cpu_cfs_periods_total"
-	CPUThrottled = "container_cpu_cfs_throttled_periods_total"
-	CPULost      = "container_cpu_cfs_throttled_seconds_total"
-	CPUUse       = "container_cpu_usage_seconds_total"
+	CPUPeriods          = "container_cpu_cfs_periods_total"
+	CPUThrottledPeriods = "container_cpu_cfs_throttled_periods_total"
+	CPUThrottledSeconds = "container_cpu_cfs_throttled_seconds_total"
+	CPUUsageSeconds     = "container_cpu_usage_seconds_total"
 	// ContainerLabel is the label that holds the container name. IstiodContainer is its value for
 	// istiod.
 	ContainerLabel  = "container"
@@ -347,13 +347,13 @@ const (
 // PartLabel names the component. Older recordings have no heartbeats and so do not show when a
 // component was working.
 const (
-	SignsOfLife = "signs_of_life_total"
-	PartLabel   = "part"
+	HeartbeatSeries = "signs_of_life_total"
+	PartLabel       = "part"
 )
 
 // APICall is a write request that Reckon sent to the API server, with its response and duration.
 // Record.T is the time of the response.
-type Call struct {
+type APICall struct {
 	Verb     string          `json:"verb"`
 	Resource string          `json:"resource"`
 	Name     string          `json:"name"`
@@ -391,7 +391,7 @@ type Gap struct {
 }
 
 // LateTick marks a sampler tick that was delayed by more than its interval allows.
-type Late struct {
+type LateTick struct {
 	Sampler string `json:"sampler"`
 	ByNS    int64  `json:"byNS"`
 	// AtNS is when the tick finally ran, in nanoseconds since Header.Base. It is set only if it
@@ -425,5 +425,5 @@ type Trailer struct {
 type line struct {
 	Header  *Header  `json:"header,omitempty"`
 	Trailer *Trailer `json:"trailer,omitempty"`
-	Fact
+	Record
 }

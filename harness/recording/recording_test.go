@@ -16,25 +16,25 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-var sample = []Fact{
+var sample = []Record{
 	{T: 1, Object: &Object{Change: Listed, Resource: "pods", Namespace: "n", Name: "a", RV: 7, Body: json.RawMessage(`{"metadata":{"name":"a"},"data":{"x":"<&>,\"body\":1"}}`)}},
 	{T: 2, Object: &Object{Change: Deleted, Resource: "pods", Name: `,"body":{}`, RV: 8, Body: json.RawMessage(`null`)}},
-	{T: 3, Step: &Step{Name: "upgrade", Phase: "end", Error: "no"}},
+	{T: 3, Step: &StepEvent{Name: "upgrade", Phase: "end", Error: "no"}},
 	{T: 4, Sample: &Sample{Series: "s", Labels: map[string]string{"a": "b"}, Value: -1.5}},
-	{T: 5, Call: &Call{Verb: "patch", Resource: "pods", Name: "a", Body: json.RawMessage(`{"a":{"b":[1]}}`), DurationNS: 9, RV: 9}},
-	{T: 6, Call: &Call{Verb: "patch", Resource: `,"object":{`, Name: "a", Body: json.RawMessage(`{"a":{}}`)}},
+	{T: 5, Call: &APICall{Verb: "patch", Resource: "pods", Name: "a", Body: json.RawMessage(`{"a":{"b":[1]}}`), DurationNS: 9, RV: 9}},
+	{T: 6, Call: &APICall{Verb: "patch", Resource: `,"object":{`, Name: "a", Body: json.RawMessage(`{"a":{}}`)}},
 	{T: 7, Log: &Log{Component: "istiod", Line: "line\nwith a newline and \x00"}},
 	{T: 8, Gap: &Gap{Resource: "pods", FromNS: 1, ToNS: 2, Lossless: true, Reason: "cut"}},
-	{T: 9, Late: &Late{Sampler: "s", ByNS: 3}},
+	{T: 9, Late: &LateTick{Sampler: "s", ByNS: 3}},
 	{T: 10, Fault: &Fault{What: "istiod", Detail: "exit"}},
 	{T: 11, Connection: &Connection{Event: Closed, Proxy: "p", Replica: "istiod-0", AtNS: 10, AgeNS: 4, Code: "Unavailable", Text: `a "quoted" <text>`}},
-	{T: 12, Connection: &Connection{Event: Begun, Proxy: `,"body":`}},
+	{T: 12, Connection: &Connection{Event: ProxyStarted, Proxy: `,"body":`}},
 	{T: 13, Replica: &Replica{Name: "istiod-0", Event: ReplicaGone, AtNS: 12, How: "SIGKILL"}},
-	{T: 14, Late: &Late{Sampler: FleetSampler, ByNS: 3, AtNS: 13}},
+	{T: 14, Late: &LateTick{Sampler: FleetSampler, ByNS: 3, AtNS: 13}},
 }
 
 // written returns a complete recording of the records.
-func written(t testing.TB, facts ...Fact) []byte {
+func written(t testing.TB, facts ...Record) []byte {
 	t.Helper()
 	var file bytes.Buffer
 	w, err := NewWriter(&file, Header{RunID: "r", Base: time.Unix(1, 0).UTC(), Params: json.RawMessage(`{"replicas":20}`)})
@@ -53,13 +53,13 @@ func written(t testing.TB, facts ...Fact) []byte {
 }
 
 // read reads records until the first error, which is io.EOF for a complete recording.
-func read(file []byte) ([]Fact, *Trailer, error) {
+func read(file []byte) ([]Record, *Trailer, error) {
 	r, err := NewReader(bytes.NewReader(file))
 	if err != nil {
 		return nil, nil, err
 	}
 	defer r.Close()
-	var facts []Fact
+	var facts []Record
 	for {
 		f, err := r.Next()
 		if err != nil {
@@ -69,7 +69,7 @@ func read(file []byte) ([]Fact, *Trailer, error) {
 	}
 }
 
-func TestWhatIsWrittenIsRead(t *testing.T) {
+func TestRoundTrip(t *testing.T) {
 	facts, trailer, err := read(written(t, sample...))
 	if err != io.EOF || trailer == nil || trailer.Facts != int64(len(sample)) || trailer.EndNS != 99 {
 		t.Fatalf("%v, trailer %+v", err, trailer)
@@ -81,12 +81,12 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 	}
 }
 
-func TestLinesAreThoseOfEncodingJSON(t *testing.T) {
+func TestLinesMatchEncodingJSON(t *testing.T) {
 	facts := append(slices.Clone(sample),
-		Fact{T: 15, Object: &Object{Name: "<&>\u2028\"\\"}},
-		Fact{T: 16, Object: &Object{Body: json.RawMessage("{\n\t\"a\": \"<&>\"\r}")}},
-		Fact{T: 17, Object: &Object{Body: json.RawMessage(`1`)}, Late: &Late{}},
-		Fact{T: 18},
+		Record{T: 15, Object: &Object{Name: "<&>\u2028\"\\"}},
+		Record{T: 16, Object: &Object{Body: json.RawMessage("{\n\t\"a\": \"<&>\"\r}")}},
+		Record{T: 17, Object: &Object{Body: json.RawMessage(`1`)}, Late: &LateTick{}},
+		Record{T: 18},
 	)
 	var want bytes.Buffer
 	enc := json.NewEncoder(&want)
@@ -105,13 +105,13 @@ func TestLinesAreThoseOfEncodingJSON(t *testing.T) {
 	})
 }
 
-func TestABodyThatIsNoJSONIsRefused(t *testing.T) {
+func TestInvalidJSONBodyIsRejected(t *testing.T) {
 	for _, body := range []string{"", "{", "{}}", "{}\n{}", "\"\n\""} {
 		w, err := NewWriter(io.Discard, Header{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := w.Append(Fact{Object: &Object{Body: json.RawMessage(body)}}); err == nil || w.Err() == nil {
+		if err := w.Append(Record{Object: &Object{Body: json.RawMessage(body)}}); err == nil || w.Err() == nil {
 			t.Errorf("%q was written", body)
 		}
 		if err := w.Close(0); err == nil {
@@ -120,18 +120,18 @@ func TestABodyThatIsNoJSONIsRefused(t *testing.T) {
 	}
 }
 
-func TestFactsOutliveTheNextLine(t *testing.T) {
+func TestRecordsDoNotAliasTheReadBuffer(t *testing.T) {
 	facts, _, _ := read(written(t, sample[0], sample[1], sample[0]))
 	if string(facts[0].Object.Body) != string(sample[0].Object.Body) {
 		t.Errorf("body became %s", facts[0].Object.Body)
 	}
 }
 
-func TestACutFileIsKnownAtEveryByte(t *testing.T) {
+func TestTruncationIsDetectedAtEveryByte(t *testing.T) {
 	file := written(t, sample...)
 	for n := range file {
 		_, trailer, err := read(file[:n])
-		if !errors.Is(err, ErrCut) && !errors.Is(err, ErrFormat) || trailer != nil {
+		if !errors.Is(err, ErrTruncated) && !errors.Is(err, ErrFormat) || trailer != nil {
 			t.Errorf("cut at byte %d of %d: %v", n, len(file), err)
 		}
 	}
@@ -196,12 +196,12 @@ func TestAnEditedFileIsRefused(t *testing.T) {
 		"the end":               {replace(`"endNS":99`, `"endNS":98`), ErrEdited},
 		"the number of facts":   {replace(`"facts":14`, `"facts":15`), ErrEdited},
 		"a fact less":           {dropLine(3), ErrEdited},
-		"no trailer":            {dropLine(len(sample) + 1), ErrCut},
+		"no trailer":            {dropLine(len(sample) + 1), ErrTruncated},
 		"no header":             {dropLine(0), ErrFormat},
 		"another format":        {replace(Format, Format+"0"), ErrFormat},
 		"something after it":    {func(text []byte) []byte { return append(text, "x"...) }, ErrEdited},
 		"a newline after it":    {func(text []byte) []byte { return append(text, '\n') }, ErrEdited},
-		"its last newline gone": {bytes.TrimSpace, ErrCut},
+		"its last newline gone": {bytes.TrimSpace, ErrTruncated},
 		"a blank first line":    {func(text []byte) []byte { return append([]byte("\n"), text...) }, ErrFormat},
 	} {
 		if _, _, err := read(edit(t, file, c.change)); !errors.Is(err, c.want) {
@@ -218,7 +218,7 @@ func TestGarbageAfterTheCompressionIsRefused(t *testing.T) {
 
 func TestAnOverLongLineIsRefusedAndALongOneIsNot(t *testing.T) {
 	long := json.RawMessage(`"` + strings.Repeat("x", 1<<20) + `"`)
-	facts, _, err := read(written(t, Fact{Object: &Object{Body: long}}))
+	facts, _, err := read(written(t, Record{Object: &Object{Body: long}}))
 	if err != io.EOF || !bytes.Equal(facts[0].Object.Body, long) {
 		t.Errorf("a line of 1 MiB: %v", err)
 	}
@@ -226,12 +226,12 @@ func TestAnOverLongLineIsRefusedAndALongOneIsNot(t *testing.T) {
 		end := bytes.IndexByte(text, '\n') + 1
 		return append(text[:end:end], bytes.Repeat([]byte("x"), maxLine+1<<20)...)
 	})
-	if _, _, err := read(file); !errors.Is(err, ErrCut) || !strings.Contains(err.Error(), "longer than") {
+	if _, _, err := read(file); !errors.Is(err, ErrTruncated) || !strings.Contains(err.Error(), "longer than") {
 		t.Errorf("an endless line: %v", err)
 	}
 }
 
-func TestWhatIsNoRecordingIsRefused(t *testing.T) {
+func TestOtherFormatsAreRejected(t *testing.T) {
 	for _, file := range []string{"", "x", `{"header":{}}` + "\n"} {
 		if _, err := NewReader(strings.NewReader(file)); !errors.Is(err, ErrFormat) {
 			t.Errorf("%q: %v", file, err)
@@ -257,12 +257,12 @@ func TestAWriteErrorStaysAndLeavesNoTrailer(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := 0; w.Err() == nil && i < 1e6; i++ {
-		_ = w.Append(Fact{T: int64(i), Log: &Log{Line: fmt.Sprint(i * i)}})
+		_ = w.Append(Record{T: int64(i), Log: &Log{Line: fmt.Sprint(i * i)}})
 		_ = w.Flush()
 	}
 	written := w.Facts()
 	for what, err := range map[string]error{
-		"Append": w.Append(Fact{}), "Flush": w.Flush(), "Err": w.Err(), "Close": w.Close(0),
+		"Append": w.Append(Record{}), "Flush": w.Flush(), "Err": w.Err(), "Close": w.Close(0),
 	} {
 		if !errors.Is(err, errFull) {
 			t.Errorf("%s: %v", what, err)
@@ -273,7 +273,7 @@ func TestAWriteErrorStaysAndLeavesNoTrailer(t *testing.T) {
 	}
 }
 
-func TestAClosedRecordingTakesNothing(t *testing.T) {
+func TestWriteAfterCloseFails(t *testing.T) {
 	w, err := NewWriter(io.Discard, Header{})
 	if err != nil {
 		t.Fatal(err)
@@ -281,7 +281,7 @@ func TestAClosedRecordingTakesNothing(t *testing.T) {
 	if err := w.Close(0); err != nil {
 		t.Fatal(err)
 	}
-	if err := w.Append(Fact{}); !errors.Is(err, ErrClosed) {
+	if err := w.Append(Record{}); !errors.Is(err, ErrClosed) {
 		t.Errorf("Append: %v", err)
 	}
 	if err := w.Close(0); !errors.Is(err, ErrClosed) {
@@ -302,12 +302,12 @@ func TestAFlushedFileCanBeReadUpToTheFlush(t *testing.T) {
 		t.Fatal(err)
 	}
 	facts, _, err := read(bytes.Clone(file.Bytes()))
-	if !errors.Is(err, ErrCut) || len(facts) != 2 {
+	if !errors.Is(err, ErrTruncated) || len(facts) != 2 {
 		t.Errorf("%d facts, then %v", len(facts), err)
 	}
 }
 
-func TestNoGoroutineIsLeftWhereverReadingEnds(t *testing.T) {
+func TestReaderLeaksNoGoroutines(t *testing.T) {
 	file := written(t, slices.Repeat(sample, 300)...) // several blocks of zstd
 	for _, n := range []int{0, 1, 1500, 3000} {
 		synctest.Test(t, func(t *testing.T) { // fails if a goroutine is left
@@ -338,7 +338,7 @@ func FuzzReader(f *testing.F) {
 }
 
 // FuzzRecords checks that the fast path agrees with encoding/json on every line that it accepts.
-func FuzzFacts(f *testing.F) {
+func FuzzRecords(f *testing.F) {
 	for _, fact := range sample {
 		text, err := json.Marshal(fact)
 		if err != nil {
@@ -351,14 +351,14 @@ func FuzzFacts(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text []byte) {
 		text = append(text, '\n')
 		var fast, slow line
-		if !new(Reader).object(text, &fast) {
+		if !new(Reader).parseObjectLine(text, &fast) {
 			return
 		}
 		if err := json.Unmarshal(text, &slow); err != nil {
 			t.Fatalf("%s: read, but %v", text, err)
 		}
 		if !reflect.DeepEqual(fast, slow) {
-			t.Fatalf("%s: read as %+v, not as %+v", text, fast.Fact, slow.Fact)
+			t.Fatalf("%s: read as %+v, not as %+v", text, fast.Record, slow.Record)
 		}
 	})
 }

@@ -7,7 +7,7 @@ const maxDepth = 10000
 
 // isValidJSON is equivalent to json.Valid but several times faster. json.Valid makes a call per
 // byte and would be half the cost of writing and reading a recording.
-func valid(text []byte) bool {
+func isValidJSON(text []byte) bool {
 	s := scanner{text: text}
 	return s.value(0) && s.space() == 0 && s.at == len(text)
 }

@@ -23,7 +23,7 @@ func FuzzValid(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		if got, want := valid(text), json.Valid(text); got != want {
+		if got, want := isValidJSON(text), json.Valid(text); got != want {
 			t.Fatalf("%q: %t, json.Valid says %t", text, got, want)
 		}
 	})
@@ -32,7 +32,7 @@ func FuzzValid(f *testing.F) {
 func TestNestingIsBoundedAsInEncodingJSON(t *testing.T) {
 	for _, depth := range []int{maxDepth - 1, maxDepth, maxDepth + 1} {
 		text := []byte(strings.Repeat(`[`, depth) + strings.Repeat(`]`, depth))
-		if got, want := valid(text), json.Valid(text); got != want {
+		if got, want := isValidJSON(text), json.Valid(text); got != want {
 			t.Errorf("depth %d: %t, json.Valid says %t", depth, got, want)
 		}
 	}

@@ -17,15 +17,15 @@ import (
 // Writer appends records to a recording. It is safe for concurrent use. After the first write
 // error, such as a full disk, every call returns that error.
 type Writer struct {
-	mu     sync.Mutex
-	zw     *zstd.Encoder
-	hash   hash.Hash
-	buf    bytes.Buffer
-	enc    *json.Encoder // writes to buf
-	facts  int64
-	bytes  int64
-	err    error
-	closed bool
+	mu      sync.Mutex
+	zw      *zstd.Encoder
+	hash    hash.Hash
+	buf     bytes.Buffer
+	enc     *json.Encoder // writes to buf
+	records int64
+	bytes   int64
+	err     error
+	closed  bool
 }
 
 // ErrClosed is returned by writes after Close.
@@ -51,12 +51,12 @@ func NewWriter(w io.Writer, h Header) (*Writer, error) {
 }
 
 // Append writes one record.
-func (w *Writer) Append(f Fact) error {
+func (w *Writer) Append(f Record) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.err == nil {
 		if w.err = w.append(&f); w.err == nil {
-			w.facts++
+			w.records++
 		}
 	}
 	return w.err
@@ -86,7 +86,7 @@ func (w *Writer) Err() error {
 func (w *Writer) Facts() int64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.facts
+	return w.records
 }
 
 // Close writes the trailer and ends the compressed stream. After an earlier write error it returns
@@ -102,8 +102,8 @@ func (w *Writer) Close(endNS int64) error {
 		_ = w.zw.Close()
 		return w.err
 	}
-	trailer := Trailer{Facts: w.facts, Bytes: w.bytes, EndNS: endNS}
-	trailer.Digest = seal(w.hash, trailer)
+	trailer := Trailer{Facts: w.records, Bytes: w.bytes, EndNS: endNS}
+	trailer.Digest = finishDigest(w.hash, trailer)
 	err := w.write(struct {
 		Trailer Trailer `json:"trailer"`
 	}{trailer})
@@ -115,7 +115,7 @@ func (w *Writer) Close(endNS int64) error {
 }
 
 // finishDigest adds the trailer's fields to the hash of the lines and returns the digest.
-func seal(lines hash.Hash, t Trailer) string {
+func finishDigest(lines hash.Hash, t Trailer) string {
 	fmt.Fprintf(lines, "%d facts, %d bytes, end %d", t.Facts, t.Bytes, t.EndNS)
 	return "sha256:" + hex.EncodeToString(lines.Sum(nil))
 }
@@ -125,8 +125,8 @@ const objectEnd = "}}\n"
 
 // append writes a record. Object bodies are most of a recording and encoding/json would copy them
 // byte by byte, so append encodes a null body and splices the raw body in.
-func (w *Writer) append(f *Fact) error {
-	if f.Object == nil || !writable(f.Object.Body) {
+func (w *Writer) append(f *Record) error {
+	if f.Object == nil || !isSingleLineJSON(f.Object.Body) {
 		return w.write(f)
 	}
 	light, o := *f, *f.Object
@@ -148,8 +148,8 @@ func (w *Writer) append(f *Fact) error {
 // isSingleLineJSON reports whether a body can be written unchanged. The recorder slices bodies out
 // of server responses without validating them. Checking here finds a corrupt body at write time
 // instead of when the recording is read.
-func writable(body []byte) bool {
-	return valid(body) && bytes.IndexByte(body, '\n') < 0
+func isSingleLineJSON(body []byte) bool {
+	return isValidJSON(body) && bytes.IndexByte(body, '\n') < 0
 }
 
 // write writes a value as a line.

@@ -9,25 +9,25 @@ const (
 	// ageColumns is the approximate number of time samples in the heat map.
 	ageColumns = 90
 	// minShade keeps a cell with a single connection visible.
-	faintest = 0.08
+	minShade = 0.08
 )
 
 // ages draws a heat map of connection ages, with one row per age bucket and the oldest on top.
 // Connections that opened together form a dark diagonal.
 func (b *chartBuilder) ages() {
 	width := b.run.Prediction.Chart.Ages
-	if width <= 0 || b.set.Fleet == nil || b.x.in.To <= b.x.in.From {
+	if width <= 0 || b.set.Mesh == nil || b.x.in.To <= b.x.in.From {
 		return
 	}
 	every := max(time.Second, (b.x.in.To-b.x.in.From).Truncate(time.Second)/ageColumns)
-	columns := b.set.Fleet.Ages(b.x.in, every, width)
-	most := 0
+	columns := b.set.Mesh.Ages(b.x.in, every, width)
+	upper := 0
 	for _, c := range columns {
 		for _, n := range c.Counts {
-			most = max(most, n)
+			upper = max(upper, n)
 		}
 	}
-	if most == 0 {
+	if upper == 0 {
 		return
 	}
 	l := lane{Title: "Ages of the open connections"}
@@ -40,7 +40,7 @@ func (b *chartBuilder) ages() {
 			}
 			title := fmt.Sprintf("%s: %s of %s to %s", b.clock(c.At), count(n, "connection"), time.Duration(class)*width, time.Duration(class+1)*width)
 			cell := b.x.bar(c.At, min(c.At+every, b.x.in.To), title)
-			cell.Shade = round3(faintest + (1-faintest)*float64(n)/float64(most))
+			cell.Shade = round3(minShade + (1-minShade)*float64(n)/float64(upper))
 			row.Bars = append(row.Bars, cell)
 		}
 		l.Rows = append(l.Rows, row)

@@ -25,7 +25,7 @@ func (a alignment) followed() bool {
 }
 
 // truncated reports whether the observed sequence is a prefix of the predicted one.
-func (a alignment) cutShort() bool {
+func (a alignment) truncated() bool {
 	for _, m := range a.match {
 		if m < 0 {
 			return false
@@ -46,7 +46,7 @@ const maxAlign = 1 << 22
 // make all later ones look wrong. Very long sequences are matched greedily from the start.
 func align(observed, predicted []float64) alignment {
 	a := alignment{match: make([]int, len(observed))}
-	next := common(observed, predicted)
+	next := lcsLengths(observed, predicted)
 	k := 0
 	for i, v := range observed {
 		a.match[i] = -1
@@ -67,7 +67,7 @@ func align(observed, predicted []float64) alignment {
 
 // lcsLengths returns a function that gives the length of the longest common subsequence of
 // observed[i:] and predicted[k:].
-func common(observed, predicted []float64) func(i, k int) int {
+func lcsLengths(observed, predicted []float64) func(i, k int) int {
 	n, m := len(observed), len(predicted)
 	if (n+1)*(m+1) > maxAlign {
 		return func(int, int) int { return 0 }

@@ -14,26 +14,26 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-var campaignPage = parsed("campaign.html.tmpl")
+var campaignPage = lazyTemplate("campaign.html.tmpl")
 
 // CampaignPage is the input for the HTML page that lists all runs of a campaign.
-type Campaign struct {
+type CampaignPage struct {
 	ID, Drill string
-	Runs      []Linked
+	Runs      []LinkedRun
 	// Missing is the number of runs without a verdict.
 	Missing int
 }
 
 // LinkedRun is a run with the URL of its report, relative to the campaign page.
-type Linked struct {
-	Run
+type LinkedRun struct {
+	RunData
 	Link string
 }
 
 type campaignView struct {
 	CSS          template.CSS
 	JS           template.JS
-	Campaign     Campaign
+	Campaign     CampaignPage
 	Answers      []badge
 	Story        string
 	Fidelities   []string
@@ -45,13 +45,13 @@ type campaignView struct {
 
 // campaignRow is one run in the list. Rows can be filtered by result, scenario and version.
 type campaignRow struct {
-	Linked
+	LinkedRun
 	Answers  []badge
 	Answer   string
 	Story    string
 	Versions []string
 	RanIn    string
-	place    int // index in predictionLabels
+	rank     int // index in predictionLabels
 }
 
 // filter is a control that narrows the rows by one field.
@@ -62,30 +62,30 @@ type filter struct {
 
 // CampaignHTML writes a self-contained page that lists all runs, worst first, with links to their
 // reports.
-func CampaignHTML(w io.Writer, c Campaign) error {
-	v := campaignView{Campaign: c, CourseHeight: courseHeight}
-	var answers []Answers
+func CampaignHTML(w io.Writer, c CampaignPage) error {
+	v := campaignView{Campaign: c, CourseHeight: sparklineHeight}
+	var summaries []Summary
 	for _, r := range c.Runs {
-		of := AnswersOf(r.Verdict)
-		answers = append(answers, of)
-		r.Course = cmp.Or(r.Course, CourseOf(r.Run))
+		of := Summarize(r.Verdict)
+		summaries = append(summaries, of)
+		r.Course = cmp.Or(r.Course, Sparkline(r.RunData))
 		v.Repeated = v.Repeated || r.Verdict.Repetition > 1
 		v.Rows = append(v.Rows, campaignRow{
-			Linked: r, Answers: badges(of), Answer: of.Plain(), Story: headline(r.Verdict), Versions: versions(r.Verdict), place: slices.Index(severity(), of.Predicted),
-			RanIn: r.Verdict.Cluster.Facts[recording.RanIn],
+			LinkedRun: r, Answers: badges(of), Answer: of.Plain(), Story: headline(r.Verdict), Versions: versions(r.Verdict), rank: slices.Index(predictionLabels(), of.Predicted),
+			RanIn: r.Verdict.Cluster.Facts[recording.RanInKey],
 		})
 		if f := fidelity(r.Verdict); !slices.Contains(v.Fidelities, f) {
 			v.Fidelities = append(v.Fidelities, f)
 		}
 	}
-	first, second := totals("run", answers)
-	v.Answers, v.Story = badges(together(answers)), first+second+"."
+	first, second := totals("run", summaries)
+	v.Answers, v.Story = badges(combineSummaries(summaries)), first+second+"."
 	if c.Missing > 0 {
 		v.Answers = []badge{{Word: "INCOMPLETE", Class: string(judge.Undecided)}}
 		v.Story = fmt.Sprintf("%s without a verdict; %s", count(c.Missing, "run"), v.Story)
 	}
 	slices.SortStableFunc(v.Rows, func(a, b campaignRow) int {
-		return cmp.Or(cmp.Compare(a.place, b.place), strings.Compare(last(b.Answers).Word, last(a.Answers).Word)) // UNSAFE before SAFE
+		return cmp.Or(cmp.Compare(a.rank, b.rank), strings.Compare(last(b.Answers).Word, last(a.Answers).Word)) // UNSAFE before SAFE
 	})
 	v.Filters = []filter{
 		{"answer", choices(v.Rows, func(r campaignRow) []string { return []string{r.Answer} })},
@@ -139,13 +139,13 @@ func (v campaignView) write(w io.Writer) error {
 
 // A sparkline is 1000 units wide and sparklineHeight high, with at most sparklinePoints values.
 const (
-	courseHeight = 30
-	coursePoints = 300
+	sparklineHeight = 30
+	sparklinePoints = 300
 )
 
 // Sparkline returns an SVG path of the first numeric line of a run's chart. It returns "" if the
 // run has no series or no such line.
-func CourseOf(r Run) string {
+func Sparkline(r RunData) string {
 	if r.Set == nil {
 		return ""
 	}
@@ -154,25 +154,25 @@ func CourseOf(r Run) string {
 	for _, p := range r.Prediction.Chart.Panels {
 		for _, l := range b.lines(p) {
 			if t, err := b.track(l); err == nil && len(t.points) > 0 && !t.text() {
-				return b.steplike(thinned(t.points), over(t.values()))
+				return b.stepPath(downsample(t.points), sparklineScale(t.values()))
 			}
 		}
 	}
 	return ""
 }
 
-func thinned(points []series.Point) []series.Point {
-	if len(points) <= coursePoints {
+func downsample(points []series.Point) []series.Point {
+	if len(points) <= sparklinePoints {
 		return points
 	}
-	out := make([]series.Point, coursePoints)
+	out := make([]series.Point, sparklinePoints)
 	for i := range out {
-		out[i] = points[i*(len(points)-1)/(coursePoints-1)]
+		out[i] = points[i*(len(points)-1)/(sparklinePoints-1)]
 	}
 	return out
 }
 
 // sparklineScale returns a scale from zero to the maximum, with a margin for the line width.
-func over(values []float64) valueScale {
-	return valueScale{lo: min(0, slices.Min(values)), hi: max(1, slices.Max(values)), top: 2, bottom: courseHeight - 2}
+func sparklineScale(values []float64) valueScale {
+	return valueScale{lo: min(0, slices.Min(values)), hi: max(1, slices.Max(values)), top: 2, bottom: sparklineHeight - 2}
 }

@@ -9,11 +9,11 @@ import (
 	"golang.org/x/net/html"
 )
 
-func campaignOf(t *testing.T, missing int, all ...Run) []byte {
+func campaignOf(t *testing.T, missing int, all ...RunData) []byte {
 	t.Helper()
-	c := Campaign{ID: "20261224T120000Z-d", Drill: "d", Missing: missing}
+	c := CampaignPage{ID: "20261224T120000Z-d", Drill: "d", Missing: missing}
 	for i, r := range all {
-		c.Runs = append(c.Runs, Linked{r, "../../runs/" + string(rune('a'+i)) + "/report.html"})
+		c.Runs = append(c.Runs, LinkedRun{r, "../../runs/" + string(rune('a'+i)) + "/report.html"})
 	}
 	var page bytes.Buffer
 	if err := CampaignHTML(&page, c); err != nil {
@@ -39,7 +39,7 @@ func TestTheWorstRunsOfACampaignComeFirst(t *testing.T) {
 	}
 }
 
-func TestACampaignIsAsWholeAsItsRuns(t *testing.T) {
+func TestCampaignWithMissingRunsIsIncomplete(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		missing int
@@ -55,11 +55,11 @@ func TestACampaignIsAsWholeAsItsRuns(t *testing.T) {
 }
 
 // The page must be the same if a run has only its cached sparkline and no series.
-func TestACourseOutlivesItsSeries(t *testing.T) {
+func TestSparklineIsKeptWithoutSeries(t *testing.T) {
 	t.Parallel()
 	r := passing(t)
 	want := campaignOf(t, 0, r)
-	r.Course = CourseOf(r)
+	r.Course = Sparkline(r)
 	r.Set = nil
 	if r.Course == "" || !bytes.Equal(campaignOf(t, 0, r), want) {
 		t.Error("the page of a run without series is another")

@@ -53,7 +53,7 @@ type hoverTrack struct {
 
 // chartBuilder holds the state shared by all parts of a chart.
 type chartBuilder struct {
-	run Run
+	run RunData
 	set *series.Set
 	x   timeScale
 	out *chart
@@ -64,7 +64,7 @@ type chartBuilder struct {
 
 // newChart lays out the timeline. It returns nil for a run without series, and an error if the
 // chart uses an undefined series.
-func newChart(r Run) (*chart, error) {
+func newChart(r RunData) (*chart, error) {
 	if r.Set == nil {
 		return nil, nil
 	}
@@ -181,7 +181,7 @@ func (b *chartBuilder) recorder() {
 }
 
 func gapMeaning(g series.Gap) string {
-	if series.IsTraffic(g.Resource) || g.Resource == recording.Connections {
+	if series.IsTraffic(g.Resource) || g.Resource == recording.ConnectionsResource {
 		return g.Reason
 	}
 	if g.Lossless {
@@ -276,6 +276,6 @@ func sequence(vs []float64) string {
 
 // widen reserves room for a label at the end of a line.
 func (c *chart) widen(label string) {
-	const least, most, boldPerRune = 40, 230, 7.1
-	c.Right = min(most, max(c.Right, least, int(float64(utf8.RuneCountInString(label))*boldPerRune)+14))
+	const lower, upper, boldPerRune = 40, 230, 7.1
+	c.Right = min(upper, max(c.Right, lower, int(float64(utf8.RuneCountInString(label))*boldPerRune)+14))
 }

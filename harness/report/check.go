@@ -11,7 +11,7 @@ import (
 )
 
 // CheckText writes the findings of a check for a terminal, grouped by cause, worst first.
-func Check(w io.Writer, r *findings.Report, o TextOptions) error {
+func CheckText(w io.Writer, r *findings.Report, o TextOptions) error {
 	if o.Width <= 0 {
 		o.Width = 100
 	}
@@ -21,66 +21,66 @@ func Check(w io.Writer, r *findings.Report, o TextOptions) error {
 	} else {
 		t.change(r.Change)
 	}
-	for _, c := range findings.Causes(r.Aside) {
+	for _, c := range findings.GroupByCause(r.Advisories) {
 		worst := c.Findings[0]
 		when := worst.When
-		if c.Behind != "" {
-			when = "once " + c.Behind + ", and " + when
+		if c.Precondition != "" {
+			when = "once " + c.Precondition + ", and " + when
 		}
-		t.word("ASIDE", fmt.Sprintf("%s: %s: %s", count(c.Rollouts(), c.Kind()), when, harms(worst)))
+		t.labelled("ASIDE", fmt.Sprintf("%s: %s: %s", count(c.NumWorkloads(), c.Kind()), when, formatViolations(worst)))
 		t.print("\n")
 	}
 	if o.Verbose {
-		for _, u := range r.Unasked {
+		for _, u := range r.Skipped {
 			t.paragraph("not asked: ", fmt.Sprintf("%s, of %s, such as %s", u.When, count(u.Rollouts, "Rollout"), u.Why))
 		}
 		for _, f := range r.Accepted {
-			t.paragraph("accepted: ", fmt.Sprintf("%s, %s: %s", f.Rollout, f.When, f.Accepted))
+			t.paragraph("accepted: ", fmt.Sprintf("%s, %s: %s", f.Rollout, f.When, f.AcceptReason))
 		}
 	}
 	for _, n := range r.AllNotes() {
 		t.paragraph("note: ", n)
 	}
-	told := slices.Concat(r.Failing(), r.Aside)
+	reported := slices.Concat(r.Failing(), r.Advisories)
 	if r.Change != nil {
-		told = append(told, r.Change.Gone...)
+		reported = append(reported, r.Change.Resolved...)
 	}
 	for _, guard := range slices.Sorted(maps.Keys(r.Guards)) {
 		harmed := func(f findings.Finding) bool {
-			return slices.ContainsFunc(f.Harms, func(h findings.Harm) bool { return h.Guard == guard })
+			return slices.ContainsFunc(f.Violations, func(h findings.Violation) bool { return h.Guard == guard })
 		}
-		if slices.ContainsFunc(told, harmed) {
+		if slices.ContainsFunc(reported, harmed) {
 			t.paragraph(guard+": ", r.Guards[guard])
 		}
 	}
-	t.paragraph("", checked(r))
+	t.paragraph("", checkSummary(r))
 	return t.err
 }
 
 // change prints the findings added and resolved since another revision or version.
-func (t *textWriter) change(c *findings.Change) {
-	t.causes("NEW", c.Come)
-	for _, gone := range findings.Causes(c.Gone) {
-		t.word("GONE", fmt.Sprintf("%s: %s; %s: %s", count(gone.Rollouts(), gone.Kind()), what(gone), gone.Findings[0].When, harms(gone.Findings[0])))
+func (t *textWriter) change(c *findings.ReportDiff) {
+	t.causes("NEW", c.Added)
+	for _, gone := range findings.GroupByCause(c.Resolved) {
+		t.labelled("GONE", fmt.Sprintf("%s: %s; %s: %s", count(gone.NumWorkloads(), gone.Kind()), causeTitle(gone), gone.Findings[0].When, formatViolations(gone.Findings[0])))
 		t.print("\n")
 	}
 	for _, e := range c.Edited {
-		text := named(e.Rollouts) + ": " + fieldsOf(e)
-		if !e.Matters {
+		text := nameRollouts(e.Rollouts) + ": " + fieldsOf(e)
+		if !e.AffectsFindings {
 			text += "; no situation goes otherwise"
 		}
-		t.word("EDITED", text)
+		t.labelled("EDITED", text)
 	}
-	for _, touched := range c.Touched {
-		t.word("TOUCHED", fmt.Sprintf("%s: %s by %s alone: %s", named(touched.Rollouts), touched.Effect, c.To, touched.Why))
+	for _, touched := range c.UpgradeEffects {
+		t.labelled("TOUCHED", fmt.Sprintf("%s: %s by %s alone: %s", nameRollouts(touched.Rollouts), touched.Effect, c.To, touched.Why))
 	}
-	if len(c.Edited)+len(c.Touched) > 0 {
+	if len(c.Edited)+len(c.UpgradeEffects) > 0 {
 		t.print("\n")
 	}
 }
 
 // nameRollouts names the first Rollout, with the total if there are several.
-func named(all []findings.Rollout) string {
+func nameRollouts(all []findings.WorkloadRef) string {
 	if len(all) == 1 {
 		return all[0].Name
 	}
@@ -88,25 +88,25 @@ func named(all []findings.Rollout) string {
 }
 
 // fieldsOf describes the changed fields of a group of Rollouts.
-func fieldsOf(e findings.Edited) string {
+func fieldsOf(e findings.EditedRollouts) string {
 	var out []string
 	for _, f := range e.Fields {
 		switch {
-		case f.Was == "":
-			out = append(out, fmt.Sprintf("%s is new: %s", f.Path, f.Is))
-		case f.Is == "":
-			out = append(out, fmt.Sprintf("%s is gone: %s", f.Path, f.Was))
+		case f.Old == "":
+			out = append(out, fmt.Sprintf("%s is new: %s", f.Path, f.New))
+		case f.New == "":
+			out = append(out, fmt.Sprintf("%s is gone: %s", f.Path, f.Old))
 		default:
-			out = append(out, fmt.Sprintf("%s is %s, not %s", f.Path, f.Is, f.Was))
+			out = append(out, fmt.Sprintf("%s is %s, not %s", f.Path, f.New, f.Old))
 		}
 	}
 	return strings.Join(out, "; ")
 }
 
 // labelled writes wrapped text after a coloured label.
-func (t *textWriter) word(word, text string) {
+func (t *textWriter) labelled(word, text string) {
 	pad := strings.Repeat(" ", len(word)+2)
-	for i, line := range wrap(visible(text), t.o.Width-len(pad)) {
+	for i, line := range wrap(sanitize(text), t.o.Width-len(pad)) {
 		if i == 0 {
 			t.print("%s  %s\n", t.colored(map[string]string{"UNSAFE": unsafe, "NEW": unsafe, "GONE": safe}[word], word), line)
 			continue
@@ -117,65 +117,65 @@ func (t *textWriter) word(word, text string) {
 
 // causes prints each cause with its effects, locations, fixes and reproduction command.
 func (t *textWriter) causes(word string, found []findings.Finding) {
-	for _, c := range findings.Causes(found) {
-		if c.Findings[0].Situation == findings.Unchecked {
-			t.word("NOT CHECKED", "")
+	for _, c := range findings.GroupByCause(found) {
+		if c.Findings[0].Rule == findings.Unchecked {
+			t.labelled("NOT CHECKED", "")
 			for _, f := range c.Findings {
-				t.paragraph("  ", strings.TrimSpace(f.Manifest.String()+" "+f.Rollout)+": "+f.Harms[0].End)
+				t.paragraph("  ", strings.TrimSpace(f.Manifest.String()+" "+f.Rollout)+": "+f.Violations[0].BadOutcome)
 			}
 			t.print("\n")
 			continue
 		}
-		t.word(word, count(c.Rollouts(), c.Kind())+": "+what(c))
-		for _, f := range c.Situations() {
-			t.paragraph("  when   ", f.When+": "+harms(f))
+		t.labelled(word, count(c.NumWorkloads(), c.Kind())+": "+causeTitle(c))
+		for _, f := range c.WorstPerRule() {
+			t.paragraph("  when   ", f.When+": "+formatViolations(f))
 		}
-		most := mostTold
+		upper := maxListed
 		if t.o.Verbose {
-			most = len(c.Findings)
+			upper = len(c.Findings)
 		}
-		t.paragraph("  at     ", tallied(c.Places(), most))
+		t.paragraph("  at     ", formatCounts(c.Locations(), upper))
 		if c.Field != "" {
-			t.paragraph("  edit   ", tallied(c.Edits(), most))
+			t.paragraph("  edit   ", formatCounts(c.Edits(), upper))
 		}
-		if f := c.Proof(); f != nil {
-			t.command("  prove  ", f.Words())
+		if f := c.Reproducible(); f != nil {
+			t.command("  prove  ", f.CommandWords())
 		}
 		t.print("\n")
 	}
 }
 
 // causeTitle returns the offending field and its value, or else the rule's description.
-func what(c findings.Cause) string {
+func causeTitle(c findings.Cause) string {
 	if c.Field == "" {
 		return c.Findings[0].When
 	}
-	return c.Field + " is " + c.Now
+	return c.Field + " is " + c.Current
 }
 
 // maxListed is the maximum number of locations and fixes listed without --verbose.
-const mostTold = 3
+const maxListed = 3
 
 // formatCounts lists the first values, each with its number of workloads.
-func tallied(of []findings.Count, most int) string {
+func formatCounts(of []findings.WorkloadCount, upper int) string {
 	var out []string
-	for _, c := range of[:min(most, len(of))] {
+	for _, c := range of[:min(upper, len(of))] {
 		text := c.Of
 		if len(of) > 1 {
 			text += fmt.Sprintf(" (%s)", grouped(int64(c.Rollouts)))
 		}
 		out = append(out, text)
 	}
-	if left := len(of) - most; left > 0 {
+	if left := len(of) - upper; left > 0 {
 		out = append(out, fmt.Sprintf("%d more", left))
 	}
 	return strings.Join(out, ", ")
 }
 
 // formatViolations describes a finding's violations and the replica count at which they occur.
-func harms(f findings.Finding) string {
+func formatViolations(f findings.Finding) string {
 	var out []string
-	for _, h := range f.Harms {
+	for _, h := range f.Violations {
 		out = append(out, h.String())
 	}
 	text := strings.Join(out, "; ")
@@ -184,8 +184,8 @@ func harms(f findings.Finding) string {
 	} else if f.Kind != "" {
 		text += ", of " + f.Rollout
 	}
-	if f.SafeTo > 0 {
-		text += fmt.Sprintf("; safe up to %d", f.SafeTo)
+	if f.MaxSafeReplicas > 0 {
+		text += fmt.Sprintf("; safe up to %d", f.MaxSafeReplicas)
 	}
 	return text
 }
@@ -202,16 +202,16 @@ func (t *textWriter) command(lead string, words []string) {
 			word += " " + words[i]
 		}
 		if line != "" && len(lead)+len(line)+len(word)+len(" "+more) > t.o.Width {
-			t.print("%s%s%s\n", lead, visible(line), more)
+			t.print("%s%s%s\n", lead, sanitize(line), more)
 			lead, line = strings.Repeat(" ", len(lead)), ""
 		}
 		line = strings.TrimPrefix(line+" "+word, " ")
 	}
-	t.print("%s%s\n", lead, visible(line))
+	t.print("%s%s\n", lead, sanitize(line))
 }
 
 // checkSummary returns the last line of a check's report.
-func checked(r *findings.Report) string {
+func checkSummary(r *findings.Report) string {
 	bad, not := r.Counts()
 	text := fmt.Sprintf("%s on Argo Rollouts %s", count(len(r.Rollouts), "Rollout"), r.Version)
 	if n := len(r.Workloads); n > 0 {
@@ -225,8 +225,8 @@ func checked(r *findings.Report) string {
 		text += fmt.Sprintf("; %s accepted", count(n, "finding"))
 	}
 	if c := r.Change; c != nil {
-		text += fmt.Sprintf("; %d new and %d gone since %s", len(c.Come), len(c.Gone), c.From)
-		if n := c.Disturbed(); n > 0 {
+		text += fmt.Sprintf("; %d new and %d gone since %s", len(c.Added), len(c.Resolved), c.From)
+		if n := c.NumDisrupted(); n > 0 {
 			text += fmt.Sprintf("; %d disturbed by %s", n, c.To)
 		}
 	}

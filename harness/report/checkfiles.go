@@ -24,11 +24,11 @@ func CheckJSON(w io.Writer, r *findings.Report, exitCode int) error {
 // CheckMarkdown writes a table of causes for a pull request.
 func CheckMarkdown(w io.Writer, r *findings.Report) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "# %s\n", md(checked(r)))
+	fmt.Fprintf(&b, "# %s\n", md(checkSummary(r)))
 	markdownCauses(&b, "", r.Findings)
 	if c := r.Change; c != nil {
-		markdownCauses(&b, fmt.Sprintf("New with %s", c.To), c.Come)
-		markdownCauses(&b, fmt.Sprintf("Gone since %s", c.From), c.Gone)
+		markdownCauses(&b, fmt.Sprintf("New with %s", c.To), c.Added)
+		markdownCauses(&b, fmt.Sprintf("Gone since %s", c.From), c.Resolved)
 		markdownEdited(&b, c)
 	}
 	for _, n := range r.AllNotes() {
@@ -48,16 +48,16 @@ func markdownCauses(b *strings.Builder, title string, found []findings.Finding) 
 	b.WriteString("\n")
 	markdownRow(b, "Rollouts", "What", "When", "At", "Edit")
 	markdownRow(b, "---:", "---", "---", "---", "---")
-	for _, c := range findings.Causes(found) {
+	for _, c := range findings.GroupByCause(found) {
 		var when []string
-		for _, f := range c.Situations() {
-			when = append(when, md(f.When+": "+harms(f)))
+		for _, f := range c.WorstPerRule() {
+			when = append(when, md(f.When+": "+formatViolations(f)))
 		}
-		markdownRow(b, fmt.Sprint(c.Rollouts()), md(what(c)), strings.Join(when, "<br>"), md(tallied(c.Places(), mostTold)), md(tallied(c.Edits(), mostTold)))
+		markdownRow(b, fmt.Sprint(c.NumWorkloads()), md(causeTitle(c)), strings.Join(when, "<br>"), md(formatCounts(c.Locations(), maxListed)), md(formatCounts(c.Edits(), maxListed)))
 	}
 }
 
-func markdownEdited(b *strings.Builder, c *findings.Change) {
+func markdownEdited(b *strings.Builder, c *findings.ReportDiff) {
 	if len(c.Edited) == 0 {
 		return
 	}
@@ -65,7 +65,7 @@ func markdownEdited(b *strings.Builder, c *findings.Change) {
 	markdownRow(b, "Rollouts", "What", "Matters")
 	markdownRow(b, "---", "---", "---")
 	for _, e := range c.Edited {
-		markdownRow(b, md(named(e.Rollouts)), md(fieldsOf(e)), yesNo(e.Matters))
+		markdownRow(b, md(nameRollouts(e.Rollouts)), md(fieldsOf(e)), yesNo(e.AffectsFindings))
 	}
 }
 
@@ -74,17 +74,17 @@ func markdownEdited(b *strings.Builder, c *findings.Change) {
 func CheckJUnit(w io.Writer, r *findings.Report) error {
 	suite := junitSuite{Name: "reckon check", Time: seconds(0), Properties: []junitProperty{{"version argo-rollouts", r.Version}}}
 	for _, c := range r.Caveats {
-		suite.Properties = append(suite.Properties, junitProperty{"note", visible(c.Text)})
+		suite.Properties = append(suite.Properties, junitProperty{"note", sanitize(c.Text)})
 	}
-	of := map[findings.Rollout][]findings.Finding{}
+	of := map[findings.WorkloadRef][]findings.Finding{}
 	for _, f := range r.Failing() {
-		of[f.Of()] = append(of[f.Of()], f)
+		of[f.Workload()] = append(of[f.Workload()], f)
 	}
 	add := func(name, class string, found []findings.Finding) {
 		c := junitCase{Name: name, Class: class}
 		for _, f := range found {
-			m := &junitMessage{Message: f.When + ": " + harms(f), Type: f.Situation, Text: lines(told(found)...)}
-			if f.Situation == findings.Unchecked {
+			m := &junitMessage{Message: f.When + ": " + formatViolations(f), Type: f.Rule, Text: lines(findingLines(found)...)}
+			if f.Rule == findings.Unchecked {
 				c.Error = m
 			} else if c.Failure == nil {
 				c.Failure = m
@@ -104,21 +104,21 @@ func CheckJUnit(w io.Writer, r *findings.Report) error {
 		delete(of, ro)
 	}
 	for _, f := range r.Failing() { // findings about documents that are not valid workloads
-		if of[f.Of()] != nil {
-			add(f.Manifest.String(), f.Manifest.File, of[f.Of()])
-			delete(of, f.Of())
+		if of[f.Workload()] != nil {
+			add(f.Manifest.String(), f.Manifest.File, of[f.Workload()])
+			delete(of, f.Workload())
 		}
 	}
 	return junitSuites{Name: "reckon check", Tests: suite.Tests, Failures: suite.Failures, Errors: suite.Errors, Suites: []junitSuite{suite}}.write(w)
 }
 
 // findingLines returns one line per finding.
-func told(found []findings.Finding) []string {
+func findingLines(found []findings.Finding) []string {
 	var out []string
 	for _, f := range found {
-		text := fmt.Sprintf("%s: %s, decided at %s", f.When, harms(f), f.Decided)
+		text := fmt.Sprintf("%s: %s, decided at %s", f.When, formatViolations(f), f.FixLocation)
 		if f.Edit != nil {
-			text += fmt.Sprintf("; %s: %s", f.Edit.Field, f.Edit.Do)
+			text += fmt.Sprintf("; %s: %s", f.Edit.Field, f.Edit.Instruction)
 		}
 		if run := f.Command(); run != "" {
 			text += "; prove it with: " + run
@@ -130,30 +130,30 @@ func told(found []findings.Finding) []string {
 
 // GitHubAnnotations writes findings as GitHub Actions workflow commands, which annotate source
 // lines (https://docs.github.com/en/actions/reference/workflow-commands-for-github-actions).
-func Annotations(w io.Writer, r *findings.Report) error {
+func GitHubAnnotations(w io.Writer, r *findings.Report) error {
 	value := strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A")
 	property := strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", ":", "%3A", ",", "%2C")
 	var b strings.Builder
-	annotate := func(level string, at findings.Place, title, message string) {
+	annotate := func(level string, at findings.Location, title, message string) {
 		location := ""
-		if at != (findings.Place{}) {
-			location = fmt.Sprintf("file=%s,line=%d,", property.Replace(visible(at.File)), at.Line)
+		if at != (findings.Location{}) {
+			location = fmt.Sprintf("file=%s,line=%d,", property.Replace(sanitize(at.File)), at.Line)
 		}
-		fmt.Fprintf(&b, "::%s %stitle=%s::%s\n", level, location, property.Replace(title), value.Replace(visible(message)))
+		fmt.Fprintf(&b, "::%s %stitle=%s::%s\n", level, location, property.Replace(title), value.Replace(sanitize(message)))
 	}
-	for _, a := range findings.Alerts(r.Failing()) {
-		annotate("error", a.Decided, "reckon "+a.Situation, alerted(a))
+	for _, a := range findings.GroupByLine(r.Failing()) {
+		annotate("error", a.FixLocation, "reckon "+a.Rule, alertMessage(a))
 	}
 	for _, warning := range slices.Concat(r.Caveats, r.Warnings) { // GitHub shows only the first few
-		annotate("warning", warning.Place, "reckon", warning.Text)
+		annotate("warning", warning.Location, "reckon", warning.Text)
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
 }
 
 // alertMessage returns the message to show at an alert's line.
-func alerted(a findings.Alert) string {
-	text := told(a.Findings[:1])[0]
+func alertMessage(a findings.Alert) string {
+	text := findingLines(a.Findings[:1])[0]
 	if n := len(a.Findings); n > 1 {
 		return fmt.Sprintf("%d Rollouts, such as %s: %s", n, a.Findings[0].Rollout, text)
 	}

@@ -13,14 +13,14 @@ import (
 
 // ComparisonText writes a comparison for a terminal. Like diff, it writes nothing if all cells are
 // paired and nothing differs.
-func Comparison(w io.Writer, c compare.Comparison, o TextOptions) error {
+func ComparisonText(w io.Writer, c compare.Comparison, o TextOptions) error {
 	if o.Width <= 0 {
 		o.Width = 100
 	}
 	t := &textWriter{w: w, o: o}
 	first := true
 	for _, cell := range c.Cells {
-		if !worthTelling(cell) && !(o.Verbose && len(cell.Varies) > 0) {
+		if !isNoteworthy(cell) && !(o.Verbose && len(cell.Varies) > 0) {
 			continue
 		}
 		if !first {
@@ -29,36 +29,36 @@ func Comparison(w io.Writer, c compare.Comparison, o TextOptions) error {
 		first = false
 		t.compared(c, cell, cellWord(cell))
 	}
-	t.alone(c)
+	t.unpaired(c)
 	return t.err
 }
 
 // isNoteworthy reports whether the cells differ, may differ, or could not be compared.
-func worthTelling(c compare.Cell) bool {
-	return c.Missing != "" || len(c.Differences) > 0 || len(unmeasured(c.Unsettled)) > 0
+func isNoteworthy(c compare.CellPair) bool {
+	return c.Missing != "" || len(c.Differences) > 0 || len(nonNumeric(c.Unsettled)) > 0
 }
 
 // nonNumeric drops the differences between measurements. With few runs, all measurements differ, so
 // the report sums them up in one sentence.
-func unmeasured(ds []compare.Difference) []compare.Difference {
+func nonNumeric(ds []compare.Difference) []compare.Difference {
 	return slices.DeleteFunc(slices.Clone(ds), func(d compare.Difference) bool { return d.Shift != nil })
 }
 
 // cellWord returns the result label of a pair of cells.
-func cellWord(c compare.Cell) string {
+func cellWord(c compare.CellPair) string {
 	switch {
 	case c.Missing != "":
 		return "NOT COMPARED"
 	case len(c.Differences) > 0:
 		return "DIFFERS"
-	case len(unmeasured(c.Unsettled)) > 0:
+	case len(nonNumeric(c.Unsettled)) > 0:
 		return "UNSETTLED"
 	}
 	return "SAME"
 }
 
-func (t *textWriter) compared(c compare.Comparison, cell compare.Cell, heading string) {
-	t.print("%s  %s\n", t.colored(heading, heading), visible(cell.Cell))
+func (t *textWriter) compared(c compare.Comparison, cell compare.CellPair, heading string) {
+	t.print("%s  %s\n", t.colored(heading, heading), sanitize(cell.Cell))
 	a, b := sideLines(cell)
 	t.paragraph(indent+"A  ", a)
 	t.paragraph(indent+"B  ", b)
@@ -66,16 +66,16 @@ func (t *textWriter) compared(c compare.Comparison, cell compare.Cell, heading s
 		t.paragraph(indent, cell.Missing)
 	}
 	t.rows(differenceTable(cell.Differences, t.o.Verbose))
-	unsettled := unmeasured(cell.Unsettled)
+	unsettled := nonNumeric(cell.Unsettled)
 	if t.o.Verbose {
 		unsettled = cell.Unsettled
 	}
 	if len(unsettled) > 0 {
 		t.print("\n")
-		t.paragraph(indent, "Not told from chance by "+against(cell.A.Runs, cell.B.Runs)+wouldDo(c)+":")
+		t.paragraph(indent, "Not told from chance by "+runCounts(cell.A.Runs, cell.B.Runs)+runsNeededHint(c)+":")
 		t.rows(differenceTable(unsettled, t.o.Verbose))
 	}
-	if len(cell.Varies) > 0 && (t.o.Verbose || len(cell.Differences) > 0 || len(unmeasured(cell.Unsettled)) > 0) {
+	if len(cell.Varies) > 0 && (t.o.Verbose || len(cell.Differences) > 0 || len(nonNumeric(cell.Unsettled)) > 0) {
 		t.print("\n")
 		t.paragraph(indent+"varies  ", strings.Join(variations(cell), "; "))
 	}
@@ -97,22 +97,22 @@ func (t *textWriter) rows(data judge.Table) {
 }
 
 // unpaired lists the cells that exist on one side only.
-func (t *textWriter) alone(c compare.Comparison) {
+func (t *textWriter) unpaired(c compare.Comparison) {
 	for _, side := range []struct {
 		name  string
-		cells []compare.Name
+		cells []compare.CellID
 	}{{"A", c.OnlyA}, {"B", c.OnlyB}} {
 		for _, n := range side.cells {
-			t.print("%s\n", t.colored("ONLY IN", "ONLY IN "+side.name)+"  "+visible(n.Cell)+" ("+visible(n.Provider)+")")
-			if len(n.Unlike) > 0 {
-				t.paragraph(indent+"differs in ", strings.Join(n.Unlike, "; "))
+			t.print("%s\n", t.colored("ONLY IN", "ONLY IN "+side.name)+"  "+sanitize(n.Cell)+" ("+sanitize(n.Provider)+")")
+			if len(n.NearestDifferences) > 0 {
+				t.paragraph(indent+"differs in ", strings.Join(n.NearestDifferences, "; "))
 			}
 		}
 	}
 }
 
 // sideLines describes each side: its number of runs and the versions that differ from the other.
-func sideLines(c compare.Cell) (a, b string) {
+func sideLines(c compare.CellPair) (a, b string) {
 	line := func(own, other compare.Side) string {
 		out := count(own.Runs, "run")
 		var differ []string
@@ -133,14 +133,14 @@ func sideLines(c compare.Cell) (a, b string) {
 }
 
 // runCounts formats the number of runs on both sides: "1 run against 1".
-func against(a, b int) string { return fmt.Sprintf("%s against %d", count(a, "run"), b) }
+func runCounts(a, b int) string { return fmt.Sprintf("%s against %d", count(a, "run"), b) }
 
 // runsNeededHint states how many runs would confirm the unsettled differences.
-func wouldDo(c compare.Comparison) string {
-	if c.Enough == 0 {
+func runsNeededHint(c compare.Comparison) string {
+	if c.RunsNeeded == 0 {
 		return ""
 	}
-	return fmt.Sprintf(" (%d against %d would do)", c.Enough, c.Enough)
+	return fmt.Sprintf(" (%d against %d would do)", c.RunsNeeded, c.RunsNeeded)
 }
 
 func differenceTable(ds []compare.Difference, verbose bool) judge.Table {
@@ -150,13 +150,13 @@ func differenceTable(ds []compare.Difference, verbose bool) judge.Table {
 		if verbose && d.Sentence != "" {
 			what += ": " + d.Sentence
 		}
-		out.Rows = append(out.Rows, []string{what, sawText(d.A), sawText(d.B), howSo(d)})
+		out.Rows = append(out.Rows, []string{what, sideText(d.A), sideText(d.B), evidenceText(d)})
 	}
 	return out
 }
 
 // sideText returns a side's observed value, with its prediction if the result did not hold.
-func sawText(s compare.Saw) string {
+func sideText(s compare.SideResult) string {
 	if s.Result == "" || s.Result == string(judge.Held) || s.Predicted == "" {
 		return s.Observed
 	}
@@ -167,14 +167,14 @@ func sawText(s compare.Saw) string {
 }
 
 // evidenceText describes the evidence for a difference and its direction.
-func howSo(d compare.Difference) string {
+func evidenceText(d compare.Difference) string {
 	var out []string
 	switch {
 	case d.Known:
 		out = append(out, "as both models predict")
-	case d.Basis == compare.OnModel:
+	case d.Basis == compare.BasisModel:
 		out = append(out, "not as predicted")
-	case d.Basis == compare.OnRuns && d.Shift == nil:
+	case d.Basis == compare.BasisRuns && d.Shift == nil:
 		out = append(out, "no model says so")
 	}
 	if d.Worse {
@@ -183,7 +183,7 @@ func howSo(d compare.Difference) string {
 	if d.Better {
 		out = append(out, "better")
 	}
-	if s := d.Shift; s != nil && d.Basis != compare.OnModel {
+	if s := d.Shift; s != nil && d.Basis != compare.BasisModel {
 		out = append(out, shiftText(*s, d.Unit))
 	}
 	return strings.Join(out, ", ")
@@ -202,7 +202,7 @@ func shiftText(s stats.Shift, unit string) string {
 }
 
 // variations describes what differs between the repetitions of a side.
-func variations(c compare.Cell) []string {
+func variations(c compare.CellPair) []string {
 	var out []string
 	for _, v := range c.Varies {
 		out = append(out, fmt.Sprintf("%s %s in %s: %s", v.Kind, v.Of, v.Side, v.What))
@@ -211,13 +211,13 @@ func variations(c compare.Cell) []string {
 }
 
 // ComparisonSummary summarizes a comparison in one sentence.
-func ComparisonStory(c compare.Comparison) string {
+func ComparisonSummary(c compare.Comparison) string {
 	differing, measured := 0, 0
 	for _, cell := range c.Cells {
 		if len(cell.Differences) > 0 {
 			differing++
 		}
-		measured += len(cell.Unsettled) - len(unmeasured(cell.Unsettled))
+		measured += len(cell.Unsettled) - len(nonNumeric(cell.Unsettled))
 	}
 	out := count(len(c.Cells), "cell") + " compared: "
 	switch n := c.Differences(); {
@@ -232,7 +232,7 @@ func ComparisonStory(c compare.Comparison) string {
 		out += fmt.Sprintf("; %s without a partner", count(n, "cell"))
 	}
 	if measured > 0 {
-		out += fmt.Sprintf("; too few runs to tell %s from chance%s", count(measured, "measured number"), wouldDo(c))
+		out += fmt.Sprintf("; too few runs to tell %s from chance%s", count(measured, "measured number"), runsNeededHint(c))
 	}
 	return out
 }
@@ -248,20 +248,20 @@ func ComparisonJSON(w io.Writer, c compare.Comparison, exitCode int) error {
 // ComparisonMarkdown writes a comparison as Markdown for a pull request.
 func ComparisonMarkdown(w io.Writer, c compare.Comparison) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "# Compared\n\n%s.\n\n- A: %s\n- B: %s\n", md(ComparisonStory(c)), md(c.A), md(c.B))
+	fmt.Fprintf(&b, "# Compared\n\n%s.\n\n- A: %s\n- B: %s\n", md(ComparisonSummary(c)), md(c.A), md(c.B))
 	for _, cell := range c.Cells {
-		if worthTelling(cell) {
+		if isNoteworthy(cell) {
 			markdownCompared(&b, c, cell, cellWord(cell))
 		}
 	}
 	for _, side := range []struct {
 		name  string
-		cells []compare.Name
+		cells []compare.CellID
 	}{{"A", c.OnlyA}, {"B", c.OnlyB}} {
 		if len(side.cells) > 0 {
 			fmt.Fprintf(&b, "\n## Only in %s\n\n", side.name)
 			for _, n := range side.cells {
-				fmt.Fprintf(&b, "- %s\n", md(alone(n)))
+				fmt.Fprintf(&b, "- %s\n", md(describeUnpaired(n)))
 			}
 		}
 	}
@@ -269,7 +269,7 @@ func ComparisonMarkdown(w io.Writer, c compare.Comparison) error {
 	return err
 }
 
-func markdownCompared(b *strings.Builder, c compare.Comparison, cell compare.Cell, heading string) {
+func markdownCompared(b *strings.Builder, c compare.Comparison, cell compare.CellPair, heading string) {
 	lineA, lineB := sideLines(cell)
 	fmt.Fprintf(b, "\n## %s: %s\n\n- A: %s\n- B: %s\n", heading, md(cell.Cell), md(lineA), md(lineB))
 	if cell.Missing != "" {
@@ -279,8 +279,8 @@ func markdownCompared(b *strings.Builder, c compare.Comparison, cell compare.Cel
 		b.WriteString("\n")
 		markdownTable(b, t)
 	}
-	if t := differenceTable(unmeasured(cell.Unsettled), true); len(t.Rows) > 0 {
-		fmt.Fprintf(b, "\nNot told from chance by %s%s:\n\n", against(cell.A.Runs, cell.B.Runs), wouldDo(c))
+	if t := differenceTable(nonNumeric(cell.Unsettled), true); len(t.Rows) > 0 {
+		fmt.Fprintf(b, "\nNot told from chance by %s%s:\n\n", runCounts(cell.A.Runs, cell.B.Runs), runsNeededHint(c))
 		markdownTable(b, t)
 	}
 	for i, v := range variations(cell) {

@@ -12,7 +12,7 @@ import (
 	"reckon.dev/reckon/harness/judge/compare"
 )
 
-var comparePage = parsed("compare.html.tmpl")
+var comparePage = lazyTemplate("compare.html.tmpl")
 
 // comparedView is the template data for the comparison page.
 type comparedView struct {
@@ -35,9 +35,9 @@ type comparedCell struct {
 
 // ComparisonHTML writes a self-contained page with each cell's differences and, below them, the
 // timelines of one run from each side.
-func ComparisonHTML(w io.Writer, c compare.Comparison, a, b []Run) error {
+func ComparisonHTML(w io.Writer, c compare.Comparison, a, b []RunData) error {
 	v := comparedView{
-		Title: "Compared", Headline: "A against B", Story: ComparisonStory(c) + ".", A: c.A, B: c.B, Alone: aloneLines(c),
+		Title: "Compared", Headline: "A against B", Story: ComparisonSummary(c) + ".", A: c.A, B: c.B, Alone: unpairedLines(c),
 		Answers: []badge{{Word: "SAME", Class: "good"}},
 	}
 	switch {
@@ -47,7 +47,7 @@ func ComparisonHTML(w io.Writer, c compare.Comparison, a, b []Run) error {
 		v.Answers[0] = badge{Word: "INCOMPLETE", Class: string(judge.Undecided)}
 	}
 	for _, cell := range c.Cells {
-		if worthTelling(cell) {
+		if isNoteworthy(cell) {
 			view, err := compareCell(c, cell, cellWord(cell), a, b)
 			if err != nil {
 				return err
@@ -75,7 +75,7 @@ func (v comparedView) write(w io.Writer) error {
 	return err
 }
 
-func compareCell(c compare.Comparison, cell compare.Cell, word string, a, b []Run) (comparedCell, error) {
+func compareCell(c compare.Comparison, cell compare.CellPair, word string, a, b []RunData) (comparedCell, error) {
 	out := comparedCell{Name: cell.Cell, Word: word, Varies: variations(cell)}
 	out.LineA, out.LineB = sideLines(cell)
 	if cell.Missing != "" {
@@ -85,7 +85,7 @@ func compareCell(c compare.Comparison, cell compare.Cell, word string, a, b []Ru
 		out.Settled = &t
 	}
 	if t := differenceTable(cell.Unsettled, true); len(t.Rows) > 0 {
-		t.Title = "Not told from chance by " + against(cell.A.Runs, cell.B.Runs) + wouldDo(c)
+		t.Title = "Not told from chance by " + runCounts(cell.A.Runs, cell.B.Runs) + runsNeededHint(c)
 		out.Unsettled = &t
 	}
 	var err error
@@ -97,7 +97,7 @@ func compareCell(c compare.Comparison, cell compare.Cell, word string, a, b []Ru
 }
 
 // chartOf returns the timeline of the side's first valid run that has series.
-func chartOf(side compare.Side, runs []Run) (*chart, error) {
+func chartOf(side compare.Side, runs []RunData) (*chart, error) {
 	for _, r := range runs {
 		if r.Set != nil && r.Verdict.Outcome != judge.Invalid && slices.Contains(side.RunIDs, r.Header.RunID) {
 			return newChart(r)
@@ -106,22 +106,22 @@ func chartOf(side compare.Side, runs []Run) (*chart, error) {
 	return nil, nil
 }
 
-func aloneLines(c compare.Comparison) []string {
+func unpairedLines(c compare.Comparison) []string {
 	var out []string
 	for _, n := range c.OnlyA {
-		out = append(out, "only in A: "+alone(n))
+		out = append(out, "only in A: "+describeUnpaired(n))
 	}
 	for _, n := range c.OnlyB {
-		out = append(out, "only in B: "+alone(n))
+		out = append(out, "only in B: "+describeUnpaired(n))
 	}
 	return out
 }
 
 // describeUnpaired describes a cell that exists on one side only.
-func alone(n compare.Name) string {
+func describeUnpaired(n compare.CellID) string {
 	out := fmt.Sprintf("%s (%s)", n.Cell, n.Provider)
-	if len(n.Unlike) > 0 {
-		out += ", which differs in " + strings.Join(n.Unlike, "; ")
+	if len(n.NearestDifferences) > 0 {
+		out += ", which differs in " + strings.Join(n.NearestDifferences, "; ")
 	}
 	return out
 }

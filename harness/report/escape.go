@@ -20,7 +20,7 @@ var (
 
 // sanitize escapes text from users, files or controllers, so that it cannot control a terminal,
 // break a table or form a command in a CI log.
-func visible(s string) string {
+func sanitize(s string) string {
 	s = escapeControls(s)
 	if strings.Contains(s, "::") {
 		s = lineCommand.ReplaceAllString(s, `$1\$2`)

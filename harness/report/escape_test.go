@@ -15,7 +15,7 @@ func TestTextCannotFormCICommands(t *testing.T) {
 	} {
 		for width := range 30 {
 			var out strings.Builder
-			page := NewPage(&out, width)
+			page := NewPrinter(&out, width)
 			page.Text("  ", name)
 			page.List([]string{name, name})
 			if command.MatchString(out.String() + md(name)) {
@@ -28,8 +28,8 @@ func TestTextCannotFormCICommands(t *testing.T) {
 func TestEscapingLeavesOrdinaryText(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{"fe80::abcd", "[::1]:80", "arn:aws:s3:::bucket", "a.yaml#shop/b", "../fork@v1.9.2", "a@example.com"} {
-		if visible(text) != text || strings.Contains(md(text), "&#") {
-			t.Errorf("%q became %q and %q", text, visible(text), md(text))
+		if sanitize(text) != text || strings.Contains(md(text), "&#") {
+			t.Errorf("%q became %q and %q", text, sanitize(text), md(text))
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 
 // recordingBuilder writes a synthetic recording, so that the reports under test get the same input
 // as from a real run.
-type tape struct {
+type recordingBuilder struct {
 	t  testing.TB
 	w  *recording.Writer
 	b  bytes.Buffer
@@ -23,9 +23,9 @@ type tape struct {
 	h  recording.Header
 }
 
-func newTape(t testing.TB, h recording.Header) *tape {
+func newRecordingBuilder(t testing.TB, h recording.Header) *recordingBuilder {
 	t.Helper()
-	tp := &tape{t: t, rv: 1000, h: h}
+	tp := &recordingBuilder{t: t, rv: 1000, h: h}
 	var err error
 	if tp.w, err = recording.NewWriter(&tp.b, h); err != nil {
 		t.Fatal(err)
@@ -35,49 +35,49 @@ func newTape(t testing.TB, h recording.Header) *tape {
 
 func at9(sec float64) int64 { return int64(sec * 1e9) }
 
-func (tp *tape) fact(f recording.Fact) {
+func (tp *recordingBuilder) fact(f recording.Record) {
 	if err := tp.w.Append(f); err != nil {
 		tp.t.Fatal(err)
 	}
 }
 
-func (tp *tape) object(sec float64, resource, name string, body any) {
+func (tp *recordingBuilder) object(sec float64, resource, name string, body any) {
 	raw, err := json.Marshal(body)
 	if err != nil {
 		tp.t.Fatal(err)
 	}
 	tp.rv += 3
-	tp.fact(recording.Fact{T: at9(sec), Object: &recording.Object{Change: recording.Modified, Resource: resource, Namespace: "reckon-1", Name: name, RV: tp.rv, Body: raw}})
+	tp.fact(recording.Record{T: at9(sec), Object: &recording.Object{Change: recording.Modified, Resource: resource, Namespace: "reckon-1", Name: name, RV: tp.rv, Body: raw}})
 }
 
 type obj = map[string]any
 
-func (tp *tape) weight(sec float64, canary int) {
+func (tp *recordingBuilder) weight(sec float64, canary int) {
 	tp.object(sec, virtualServices, "shop", obj{"spec": obj{"http": []obj{{"name": "primary", "route": []obj{{"weight": 100 - canary}, {"weight": canary}}}}}})
 }
 
-func (tp *tape) replicaSet(sec float64, name string, size, available int) {
+func (tp *recordingBuilder) replicaSet(sec float64, name string, size, available int) {
 	tp.object(sec, replicaSets, name, obj{"metadata": obj{"name": name}, "spec": obj{"replicas": size}, "status": obj{"availableReplicas": available}})
 }
 
-func (tp *tape) rollout(sec float64, phase, stable string) {
+func (tp *recordingBuilder) rollout(sec float64, phase, stable string) {
 	tp.object(sec, rollouts, "shop", obj{"status": obj{"phase": phase, "stableRS": stable}})
 }
 
-func (tp *tape) step(begin, end float64, name, fault string, during func()) {
-	tp.fact(recording.Fact{T: at9(begin), Step: &recording.Step{Name: name, Phase: "begin"}})
+func (tp *recordingBuilder) step(begin, end float64, name, fault string, during func()) {
+	tp.fact(recording.Record{T: at9(begin), Step: &recording.StepEvent{Name: name, Phase: "begin"}})
 	during()
 	if end > 0 {
-		tp.fact(recording.Fact{T: at9(end), Step: &recording.Step{Name: name, Phase: "end", Error: fault}})
+		tp.fact(recording.Record{T: at9(end), Step: &recording.StepEvent{Name: name, Phase: "end", Error: fault}})
 	}
 }
 
-func (tp *tape) log(sec float64, format string, args ...any) {
-	tp.fact(recording.Fact{T: at9(sec), Log: &recording.Log{Component: "argo-rollouts", Line: fmt.Sprintf("level=info msg=%q", fmt.Sprintf(format, args...))}})
+func (tp *recordingBuilder) log(sec float64, format string, args ...any) {
+	tp.fact(recording.Record{T: at9(sec), Log: &recording.Log{Component: "argo-rollouts", Line: fmt.Sprintf("level=info msg=%q", fmt.Sprintf(format, args...))}})
 }
 
 // run closes the recording, reads it back and judges it.
-func (tp *tape) run(end float64, p judge.Prediction, gate judge.Gate) Run {
+func (tp *recordingBuilder) run(end float64, p judge.Prediction, gate judge.Gate) RunData {
 	tp.t.Helper()
 	if err := tp.w.Close(at9(end)); err != nil {
 		tp.t.Fatal(err)
@@ -95,7 +95,7 @@ func (tp *tape) run(end float64, p judge.Prediction, gate judge.Gate) Run {
 	if err != nil {
 		tp.t.Fatal(err)
 	}
-	return Run{Header: tp.h, Verdict: v, Prediction: p, Set: set}
+	return RunData{Header: tp.h, Verdict: v, Prediction: p, Set: set}
 }
 
 const (
@@ -192,7 +192,7 @@ func prediction() judge.Prediction {
 				Check: judge.Within{From: judge.Cond{Series: "weight", Op: judge.Equal, Value: series.Number(100)}, To: judge.Cond{Series: "weight", Op: judge.Equal, Value: series.Number(0)},
 					Min: 23 * time.Second, Max: 27 * time.Second, Window: window}},
 			{ID: "no-errors", Sentence: "The controller logs no error.", Basis: []string{"docs/features/rollback.md, section Rollback windows"},
-				Check: judge.Count{Of: "errors", Witness: "events", Window: window}},
+				Check: judge.Count{Of: "errors", LivenessSeries: "events", Window: window}},
 			{ID: "quiet", Sentence: "Nothing more happens once the rollback is done.", Basis: source("rollout/controller.go:402"),
 				Check: judge.Quiet{Of: []string{"weight", "size{v1}", "size{v2}"}, For: 5 * time.Second, Window: series.Window{From: "stay quiet", To: "stay quiet"}}},
 		},
@@ -218,9 +218,9 @@ func prediction() judge.Prediction {
 }
 
 // runVariant describes how a test run differs from the predicted one.
-type quirk struct {
+type runVariant struct {
 	// back records the weight's return from 100 to 0.
-	back func(*tape)
+	back func(*recordingBuilder)
 	gap  *recording.Gap
 	// faultAt ends the run early.
 	faultAt float64
@@ -228,8 +228,8 @@ type quirk struct {
 
 // rollback records the rollback-window scenario: set-up until 4 s, the
 // rollback at 4 s, one pod a second from 10.08 s on, done at 29.3 s, quiet until 36 s.
-func rollback(t testing.TB, h recording.Header, q quirk) *tape {
-	tp := newTape(t, h)
+func rollback(t testing.TB, h recording.Header, q runVariant) *recordingBuilder {
+	tp := newRecordingBuilder(t, h)
 	tp.step(0.2, 4, "set up", "", func() {
 		tp.weight(0.4, 0)
 		tp.replicaSet(0.5, "shop-v1", 0, 0)
@@ -247,12 +247,12 @@ func rollback(t testing.TB, h recording.Header, q quirk) *tape {
 	})
 	if q.faultAt > 0 {
 		tp.step(4.2, 0, "release one pod a second", "", func() { pods(tp, int(q.faultAt-9.08)) })
-		tp.fact(recording.Fact{T: at9(q.faultAt), Fault: &recording.Fault{What: "kube-apiserver", Detail: "exited with status 2: etcdserver: mvcc: database space exceeded"}})
+		tp.fact(recording.Record{T: at9(q.faultAt), Fault: &recording.Fault{What: "kube-apiserver", Detail: "exited with status 2: etcdserver: mvcc: database space exceeded"}})
 		return tp
 	}
 	tp.step(4.2, 29.2, "release one pod a second", "", func() { pods(tp, 20) })
 	if q.gap != nil {
-		tp.fact(recording.Fact{T: q.gap.ToNS, Gap: q.gap})
+		tp.fact(recording.Record{T: q.gap.ToNS, Gap: q.gap})
 	}
 	tp.step(29.2, 30, "wait for the end", "", func() {
 		tp.rollout(29.22, "Progressing", "v1")
@@ -268,7 +268,7 @@ func rollback(t testing.TB, h recording.Header, q quirk) *tape {
 }
 
 // pods makes n pods of v1 available, one a second from 10.08 s on.
-func pods(tp *tape, n int) {
+func pods(tp *recordingBuilder, n int) {
 	tp.replicaSet(4.6, "shop-v1", 20, 0)
 	tp.log(4.61, "Scaled up ReplicaSet shop-v1 from 2 to 20")
 	for i := range n {
@@ -280,7 +280,7 @@ func pods(tp *tape, n int) {
 	}
 }
 
-func straightBack(tp *tape) {
+func straightBack(tp *recordingBuilder) {
 	tp.log(29.23, "Set weight of canary to 0")
 	tp.weight(29.24, 0)
 }
@@ -291,29 +291,29 @@ const cell = "rollback-window/argo-rollouts=v1.8.2"
 
 // passing and the following functions return the runs that every format is tested with.
 
-func passing(t testing.TB) Run {
-	return rollback(t, header(cell, 1), quirk{back: straightBack}).run(36.2, prediction(), reportGuards)
+func passing(t testing.TB) RunData {
+	return rollback(t, header(cell, 1), runVariant{back: straightBack}).run(36.2, prediction(), reportGuards)
 }
 
-func failing(t testing.TB) Run {
-	return rollback(t, header(cell, 2), quirk{back: func(tp *tape) {
+func failing(t testing.TB) RunData {
+	return rollback(t, header(cell, 2), runVariant{back: func(tp *recordingBuilder) {
 		tp.log(29.225, "Set weight of canary to 50")
 		tp.weight(29.23, 50)
 		tp.weight(29.3, 0)
 	}}).run(36.2, prediction(), judge.Gate{})
 }
 
-func inconclusive(t testing.TB) Run {
+func inconclusive(t testing.TB) RunData {
 	gap := &recording.Gap{Resource: virtualServices, FromNS: at9(13.2), ToNS: at9(17.9), Reason: "410 Gone, listed anew"}
-	return rollback(t, header(cell, 3), quirk{back: straightBack, gap: gap}).run(36.2, prediction(), reportGuards)
+	return rollback(t, header(cell, 3), runVariant{back: straightBack, gap: gap}).run(36.2, prediction(), reportGuards)
 }
 
-func invalid(t testing.TB) Run {
-	return rollback(t, header(cell, 4), quirk{faultAt: 19.7}).run(20.1, prediction(), reportGuards)
+func invalid(t testing.TB) RunData {
+	return rollback(t, header(cell, 4), runVariant{faultAt: 19.7}).run(20.1, prediction(), reportGuards)
 }
 
 // hostile returns a run with markup, quotes, pipes and terminal codes in every text field.
-func hostile(t testing.TB) Run {
+func hostile(t testing.TB) RunData {
 	const evil = "\"><script>alert('1')</script>|`*\x1b[31m]]>\n&amp;"
 	h := header(cell, 5)
 	h.Cell, h.Scenario, h.Cluster.Facts = "a \"cell\" | "+evil, evil, map[string]string{evil: evil}
@@ -324,11 +324,11 @@ func hostile(t testing.TB) Run {
 	p.Claims = append(p.Claims, judge.Claim{ID: evil, Sentence: evil, Basis: []string{evil},
 		Check: judge.Final{Of: "phase", Want: series.Text(evil)}})
 	p.Chart.Panels[0].Title, p.Chart.Panels[0].Lines[0].Label = evil, evil
-	tp := rollback(t, h, quirk{back: straightBack})
+	tp := rollback(t, h, runVariant{back: straightBack})
 	tp.step(36.1, 36.15, evil, evil, func() {})
 	tp.rollout(36.16, "</script><script>alert(2)</script>", "v1")
 	tp.log(31, "</script> <!-- %s", "<img src=x onerror=alert(3)>")
-	tp.fact(recording.Fact{T: at9(33), Fault: &recording.Fault{What: evil, Detail: evil}})
+	tp.fact(recording.Record{T: at9(33), Fault: &recording.Fault{What: evil, Detail: evil}})
 	r := tp.run(36.2, p, judge.Gate{})
 	r.Verdict.Disagreements = []judge.Disagreement{{Claim: evil, Between: evil, Cause: evil}}
 	r.Verdict.Claims[0].Detail = &judge.Table{Title: evil, Head: []string{evil, evil}, Rows: [][]string{{evil, evil}}}

@@ -22,10 +22,10 @@ var canaryWeights = []struct {
 // measuredRun returns a canary rollout at 300 requests per second. At 50 % the canary has no ready
 // pod for 3 s, the istiod stream is down during the last step, and the share is wrong for 2 s
 // without a recorded cause.
-func measuredRun(t testing.TB) Run {
+func measuredRun(t testing.TB) RunData {
 	h := header("canary-traffic/argo-rollouts=v1.8.2", 1)
 	h.Scenario, h.Drill, h.Params, h.Guards = "canary-traffic", "canary-traffic", nil, nil
-	tp := newTape(t, h)
+	tp := newRecordingBuilder(t, h)
 	tp.step(0.2, 4, "set up", "", func() {
 		tp.replicaSet(0.3, "shop-v1", 20, 20)
 		tp.replicaSet(0.4, "shop-v2", 0, 0)
@@ -47,19 +47,19 @@ func measuredRun(t testing.TB) Run {
 			}
 		}
 		tp.delivered(44.2, 100)
-		tp.fact(recording.Fact{T: at9(44.3), Gap: &recording.Gap{Resource: recording.Delivered, FromNS: at9(39.8), ToNS: at9(44.2), Reason: "istiod closed it: max_age"}})
+		tp.fact(recording.Record{T: at9(44.3), Gap: &recording.Gap{Resource: recording.DeliveredResource, FromNS: at9(39.8), ToNS: at9(44.2), Reason: "istiod closed it: max_age"}})
 		tp.requests(rng, 4, 60)
 	})
 	tp.step(60, 64, "stay quiet", "", func() { tp.requests(rng, 60, 66) })
 	return tp.run(66, measuredPrediction(), judge.Gate{Guards: "report"})
 }
 
-func (tp *tape) delivered(sec float64, weight int) {
-	tp.fact(recording.Fact{T: at9(sec), Sample: &recording.Sample{Series: recording.DeliveredWeight, Labels: map[string]string{"target": "canary", "route": "primary"}, Value: float64(weight), AtNS: at9(sec)}})
+func (tp *recordingBuilder) delivered(sec float64, weight int) {
+	tp.fact(recording.Record{T: at9(sec), Sample: &recording.Sample{Series: recording.DeliveredWeight, Labels: map[string]string{"target": "canary", "route": "primary"}, Value: float64(weight), AtNS: at9(sec)}})
 }
 
 // servedShare returns the fraction of requests that v2 serves at a time.
-func answeredShare(sec float64) float64 {
+func servedShare(sec float64) float64 {
 	share := 0.0
 	for i, w := range canaryWeights {
 		from := w.at + 0.3
@@ -77,11 +77,11 @@ func answeredShare(sec float64) float64 {
 }
 
 // requests records 30 requests per 100 ms.
-func (tp *tape) requests(rng *rand.Rand, from, to float64) {
+func (tp *recordingBuilder) requests(rng *rand.Rand, from, to float64) {
 	for i := int(math.Round(from * 10)); i < int(math.Round(to*10)); i++ {
 		sec, canary := float64(i)/10, int64(0)
 		for range 30 {
-			if rng.Float64() < answeredShare(sec) {
+			if rng.Float64() < servedShare(sec) {
 				canary++
 			}
 		}
@@ -89,31 +89,31 @@ func (tp *tape) requests(rng *rand.Rand, from, to float64) {
 		if sec >= 29 && sec < 32 {
 			tr.Failures = []recording.Failure{{Cause: recording.NoEndpoint, Text: "weighted-target: no targets to pick from", N: canary}}
 			canary = 0
-			tr.Answers = []recording.Answer{{Version: "v1", Pod: "shop-v1-a", N: 30 - tr.Failures[0].N}}
+			tr.Answers = []recording.PodResponses{{Version: "v1", Pod: "shop-v1-a", N: 30 - tr.Failures[0].N}}
 		} else {
-			tr.Answers = []recording.Answer{{Version: "v1", Pod: "shop-v1-a", N: 30 - canary}, {Version: "v2", Pod: "shop-v2-b", N: canary}}
+			tr.Answers = []recording.PodResponses{{Version: "v1", Pod: "shop-v1-a", N: 30 - canary}, {Version: "v2", Pod: "shop-v2-b", N: canary}}
 		}
 		if sec > 24.1 && sec < 24.3 {
 			tr.Failures, tr.Answers[0].N = append(tr.Failures, recording.Failure{Cause: recording.ClientRace, Target: "canary", Text: "unknown cluster selected for RPC", N: 2}), tr.Answers[0].N-2
 		}
 		slow := int64(0)
 		for range 30 {
-			us := int64(1000 * math.Exp(rng.NormFloat64()*0.8) * (1 + answeredShare(sec)))
+			us := int64(1000 * math.Exp(rng.NormFloat64()*0.8) * (1 + servedShare(sec)))
 			if slow++; slow == 30 {
 				us *= 6
 			}
 			tr.Latency = append(tr.Latency, recording.Bucket{US: recording.BucketOf(us), N: 1})
 		}
-		tp.fact(recording.Fact{T: tr.ToNS, Traffic: tr})
+		tp.fact(recording.Record{T: tr.ToNS, Traffic: tr})
 	}
 }
 
 func measuredPrediction() judge.Prediction {
 	window := series.Window{From: "release v2", To: "stay quiet"}
-	aim := judge.Aim{Client: gatewayClient, Version: "v2", Targets: []string{"canary"}}
+	aim := judge.RequestTarget{Client: gatewayClient, Version: "v2", Targets: []string{"canary"}}
 	defs := definitions()[:5]
 	defs = append(defs, series.Definition{Name: "delivered", Unit: "%", Sample: &series.FromSample{
-		Series: recording.DeliveredWeight, Labels: map[string]string{"target": "canary"}, Resource: recording.Delivered}})
+		Series: recording.DeliveredWeight, Labels: map[string]string{"target": "canary"}, Resource: recording.DeliveredResource}})
 	defs = append(defs, series.RequestDefinitions(gatewayClient, "v1", "v2")...)
 	missing := judge.Cond{Series: "available{v2}", Op: judge.Equal, Value: series.Number(0)}
 	chart := judge.Chart{Window: window, Panels: append(
@@ -123,18 +123,18 @@ func measuredPrediction() judge.Prediction {
 		Model: "rollouts 1.8.0-1.8.2", Definitions: defs, Chart: chart,
 		Claims: []judge.Claim{
 			{ID: "shares", Sentence: "Requests are answered in proportion to the delivered weights.", Basis: []string{"docs/features/traffic-management/istio.md"},
-				Check: judge.Share{Aim: aim, Weight: "delivered", Propagation: 500 * time.Millisecond, PropagationBasis: "measured: 7 to 190 ms", Window: window}},
-			{ID: "none-lost", Sentence: "No request fails.", Basis: []string{"formula: available > 0"}, Check: judge.Lost(gatewayClient, window)},
+				Check: judge.TrafficShare{RequestTarget: aim, Weight: "delivered", Propagation: 500 * time.Millisecond, PropagationBasis: "measured: 7 to 190 ms", Window: window}},
+			{ID: "none-lost", Sentence: "No request fails.", Basis: []string{"formula: available > 0"}, Check: judge.NoFailures(gatewayClient, window)},
 			{ID: "delivery", Sentence: "Each weight is delivered within a second.", Basis: []string{"measured"}, Check: judge.Propagated{From: "weight", To: "delivered", Within: time.Second, Window: window}},
 			{ID: "weights-agree", Sentence: "The weights and the answers agree, or the recording says why.", Basis: []string{"measured"},
-				Check: judge.Agree{Aim: aim, Stored: "weight", Delivered: "delivered", Limits: judge.Limits{Write: time.Second, Deliver: time.Second, Answer: time.Second}, Window: window}},
+				Check: judge.WeightAgreement{RequestTarget: aim, Stored: "weight", Delivered: "delivered", Limits: judge.LagLimits{Write: time.Second, Deliver: time.Second, Answer: time.Second}, Window: window}},
 		},
 		Guards: []judge.Guard{
 			{ID: "errors", Sentence: "At most 5 % of the requests of a second fail.", Series: series.FailedShareName(gatewayClient), Limit: 5, Window: window},
 			{ID: "p99", Sentence: "Of a hundred answers one takes longer than 100 ms at most.", Series: series.P99Name(gatewayClient), Limit: 100, Window: window},
 		},
 		Measures: []judge.Measure{{
-			Title: "rollout", Client: gatewayClient, Busiest: 1,
+			Title: "rollout", Client: gatewayClient, TopPods: 1,
 			Periods: []judge.Period{
 				{Name: "all of it", Window: window},
 				{Name: "while v2 has no pods", While: []judge.Cond{missing, {Series: "weight", Op: judge.Greater, Value: series.Number(0)}}, Window: window},

@@ -12,12 +12,12 @@ import (
 )
 
 // GateText writes a gate decision for a terminal: one line per cell, then the differences.
-func Gate(w io.Writer, d gate.Decision, o TextOptions) error {
+func GateText(w io.Writer, d gate.Decision, o TextOptions) error {
 	if o.Width <= 0 {
 		o.Width = 100
 	}
 	t := &textWriter{w: w, o: o}
-	t.headline(together(gateAnswers(d)), gateTitle(d)+": "+gateStory(d))
+	t.headline(combineSummaries(gateSummaries(d)), gateTitle(d)+": "+gateClassCounts(d))
 	for _, note := range d.Notes {
 		t.paragraph(indent+"note      ", note)
 	}
@@ -28,32 +28,32 @@ func Gate(w io.Writer, d gate.Decision, o TextOptions) error {
 	}
 	tab := &table{columns: []column{{"CLASS", false}, {"CELL", true}, {"FINDING", true}}}
 	for _, c := range d.Cells {
-		tab.add(strings.ToUpper(string(c.Class)), c.Cell, decided(d, c))
+		tab.add(strings.ToUpper(string(c.Class)), c.Cell, cellFinding(d, c))
 	}
 	t.print("\n")
 	t.paintedTable(tab, indent)
 	for _, c := range d.Cells {
-		if c.Pair >= 0 && worthTelling(d.Comparison.Cells[c.Pair]) {
+		if c.PairIndex >= 0 && isNoteworthy(d.Comparison.Cells[c.PairIndex]) {
 			t.print("\n")
-			t.compared(d.Comparison, d.Comparison.Cells[c.Pair], strings.ToUpper(string(c.Class)))
+			t.compared(d.Comparison, d.Comparison.Cells[c.PairIndex], strings.ToUpper(string(c.Class)))
 		}
 	}
 	t.print("\n")
-	t.totals("cell", gateAnswers(d))
+	t.totals("cell", gateSummaries(d))
 	t.print("%s\n", gateEnding(d))
 	return t.err
 }
 
 // gateSummaries returns each cell's summary for the new version. An unpredicted change counts as
 // "not as predicted" even if all claims held.
-func gateAnswers(d gate.Decision) []Answers {
-	out := make([]Answers, len(d.Cells))
+func gateSummaries(d gate.Decision) []Summary {
+	out := make([]Summary, len(d.Cells))
 	for i, c := range d.Cells {
-		out[i] = together(answersOf(c.Verdicts))
+		out[i] = combineSummaries(summarizeAll(c.Verdicts))
 		switch c.Class {
-		case gate.Unknown:
+		case gate.UnpredictedChange:
 			out[i].Predicted = unpredicted
-		case gate.Unsettled:
+		case gate.Inconclusive:
 			out[i].Predicted = string(judge.Undecided)
 		}
 	}
@@ -62,7 +62,7 @@ func gateAnswers(d gate.Decision) []Answers {
 
 // gateTotals returns the last line of a gate report.
 func gateTotals(d gate.Decision) string {
-	first, second := totals("cell", gateAnswers(d))
+	first, second := totals("cell", gateSummaries(d))
 	return first + second + gateEnding(d)
 }
 
@@ -70,7 +70,7 @@ func gateTotals(d gate.Decision) string {
 func gateEnding(d gate.Decision) string {
 	worse := 0
 	for _, c := range d.Cells {
-		if c.Class == gate.Worse {
+		if c.Class == gate.GuardRegression {
 			worse++
 		}
 	}
@@ -78,7 +78,7 @@ func gateEnding(d gate.Decision) string {
 	switch {
 	case worse > 0:
 		return fmt.Sprintf(", %d worse than before%s", worse, ending)
-	case together(gateAnswers(d)).Safe == unsafe:
+	case combineSummaries(gateSummaries(d)).Safe == unsafe:
 		return ", none worse than before" + ending
 	}
 	return ending
@@ -97,17 +97,17 @@ func (t *textWriter) detail(cell string, of judge.Table) {
 			t.paragraph(indent, fmt.Sprintf("and %s more, see -o markdown", count(len(of.Rows)-i, "row")))
 			return
 		}
-		var said []string
+		var parts []string
 		for j, value := range row[1:] {
 			if value != "" {
-				said = append(said, of.Head[j+1]+" "+value)
+				parts = append(parts, of.Head[j+1]+" "+value)
 			}
 		}
-		if len(said) == 0 {
+		if len(parts) == 0 {
 			t.paragraph(indent, row[0])
 			continue
 		}
-		t.paragraph(indent+row[0]+"  ", strings.Join(said, "; "))
+		t.paragraph(indent+row[0]+"  ", strings.Join(parts, "; "))
 	}
 }
 
@@ -116,12 +116,12 @@ func gateTitle(d gate.Decision) string {
 }
 
 // gateClassCounts counts the cells by class.
-func gateStory(d gate.Decision) string {
+func gateClassCounts(d gate.Decision) string {
 	if len(d.Cells) == 0 {
 		return "no cell was compared, so nothing is told"
 	}
 	var parts []string
-	for _, class := range []gate.Class{gate.Unknown, gate.Worse, gate.Unsettled, gate.Known, gate.Unchanged} {
+	for _, class := range []gate.Class{gate.UnpredictedChange, gate.GuardRegression, gate.Inconclusive, gate.PredictedChange, gate.Unchanged} {
 		n := 0
 		for _, c := range d.Cells {
 			if c.Class == class {
@@ -136,24 +136,24 @@ func gateStory(d gate.Decision) string {
 }
 
 // cellFinding returns a cell's one-line result: its first reason, or else its differences.
-func decided(d gate.Decision, c gate.Cell) string {
+func cellFinding(d gate.Decision, c gate.CellResult) string {
 	var out string
 	switch {
 	case len(c.Reasons) > 0:
 		if out = c.Reasons[0]; len(c.Reasons) > 1 {
 			out += fmt.Sprintf(" (and %d more)", len(c.Reasons)-1)
 		}
-	case c.Pair >= 0:
+	case c.PairIndex >= 0:
 		var of []string
-		for _, diff := range d.Comparison.Cells[c.Pair].Differences {
+		for _, diff := range d.Comparison.Cells[c.PairIndex].Differences {
 			if what := string(diff.Kind) + " " + diff.Of; !slices.Contains(of, what) {
 				of = append(of, what)
 			}
 		}
 		out = strings.Join(of, ", ")
 	}
-	if c.Repeat > 1 {
-		out += fmt.Sprintf("; --repeat %d would tell, should it go on so", c.Repeat)
+	if c.RepetitionsNeeded > 1 {
+		out += fmt.Sprintf("; --repeat %d would tell, should it go on so", c.RepetitionsNeeded)
 	}
 	return out
 }
@@ -169,7 +169,7 @@ func GateJSON(w io.Writer, d gate.Decision, exitCode int) error {
 // GateMarkdown writes a gate decision as Markdown for a pull request.
 func GateMarkdown(w io.Writer, d gate.Decision) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "# %s: %s\n\n%s.\n\n%s.\n\n", together(gateAnswers(d)), md(gateTitle(d)), md(gateStory(d)), md(gateTotals(d)))
+	fmt.Fprintf(&b, "# %s: %s\n\n%s.\n\n%s.\n\n", combineSummaries(gateSummaries(d)), md(gateTitle(d)), md(gateClassCounts(d)), md(gateTotals(d)))
 	for _, note := range d.Notes {
 		fmt.Fprintf(&b, "Note: %s.\n\n", md(note))
 	}
@@ -183,12 +183,12 @@ func GateMarkdown(w io.Writer, d gate.Decision) error {
 	b.WriteString("## Cells\n\n")
 	t := judge.Table{Head: []string{"Class", "Cell", "Finding"}}
 	for _, c := range d.Cells {
-		t.Rows = append(t.Rows, []string{string(c.Class), c.Cell, decided(d, c)})
+		t.Rows = append(t.Rows, []string{string(c.Class), c.Cell, cellFinding(d, c)})
 	}
 	markdownTable(&b, t)
 	for _, c := range d.Cells {
-		if c.Pair >= 0 && worthTelling(d.Comparison.Cells[c.Pair]) {
-			markdownCompared(&b, d.Comparison, d.Comparison.Cells[c.Pair], strings.ToUpper(string(c.Class)))
+		if c.PairIndex >= 0 && isNoteworthy(d.Comparison.Cells[c.PairIndex]) {
+			markdownCompared(&b, d.Comparison, d.Comparison.Cells[c.PairIndex], strings.ToUpper(string(c.Class)))
 		}
 	}
 	_, err := io.WriteString(w, b.String())
@@ -196,20 +196,20 @@ func GateMarkdown(w io.Writer, d gate.Decision) error {
 }
 
 // GateHTML writes a page with the gate decision and each cell's old and new timelines side by side.
-func GateHTML(w io.Writer, d gate.Decision, old, new []Run) error {
-	all := together(gateAnswers(d))
+func GateHTML(w io.Writer, d gate.Decision, old, new []RunData) error {
+	all := combineSummaries(gateSummaries(d))
 	v := comparedView{
 		Title: all.String() + " " + gateTitle(d), Answers: badges(all), Headline: gateTitle(d),
-		Story: gateStory(d) + ". " + gateTotals(d) + ".", A: d.Comparison.A, B: d.Comparison.B, Reasons: d.Notes,
+		Story: gateClassCounts(d) + ". " + gateTotals(d) + ".", A: d.Comparison.A, B: d.Comparison.B, Reasons: d.Notes,
 	}
 	for _, c := range d.Cells {
 		v.Details = append(v.Details, c.Details...)
-		var pair compare.Cell
-		if c.Pair >= 0 {
-			pair = d.Comparison.Cells[c.Pair]
+		var pair compare.CellPair
+		if c.PairIndex >= 0 {
+			pair = d.Comparison.Cells[c.PairIndex]
 		}
-		if c.Pair < 0 || !worthTelling(pair) && c.Class == gate.Unchanged {
-			v.Alone = append(v.Alone, strings.TrimSuffix(fmt.Sprintf("%s: %s: %s", c.Cell, c.Class, decided(d, c)), ": "))
+		if c.PairIndex < 0 || !isNoteworthy(pair) && c.Class == gate.Unchanged {
+			v.Alone = append(v.Alone, strings.TrimSuffix(fmt.Sprintf("%s: %s: %s", c.Cell, c.Class, cellFinding(d, c)), ": "))
 			continue
 		}
 		view, err := compareCell(d.Comparison, pair, string(c.Class), old, new)

@@ -17,14 +17,14 @@ import (
 
 // compared returns a comparison with one cell of each kind.
 func compared() compare.Comparison {
-	cell := func(name string) compare.Cell {
+	cell := func(name string) compare.CellPair {
 		guard := judge.Held
 		if name == "worse" || name == "same" { // the guard of "same" was already broken before
 			guard = judge.Broken
 		}
-		return compare.Cell{
-			Name: compare.Name{Scenario: "toy", Cell: name, Provider: "embedded"},
-			A:    compare.Side{Runs: 2, Versions: []string{"argo-rollouts v1", "kubernetes v1.37.2"}, Model: "rollouts 1"},
+		return compare.CellPair{
+			CellID: compare.CellID{Scenario: "toy", Cell: name, Provider: "embedded"},
+			A:      compare.Side{Runs: 2, Versions: []string{"argo-rollouts v1", "kubernetes v1.37.2"}, Model: "rollouts 1"},
 			B: compare.Side{
 				Runs: 2, Versions: []string{"argo-rollouts v2", "kubernetes v1.37.2"}, Model: "rollouts 2",
 				Verdicts: []judge.Verdict{{Outcome: judge.Pass, Guards: []judge.GuardResult{{Status: guard}}}},
@@ -34,32 +34,32 @@ func compared() compare.Comparison {
 	held, broken := string(judge.Held), string(judge.Broken)
 	known, unknown, worse, flaky, slower, unsettled := cell("known"), cell("unknown | odd"), cell("worse"), cell("flaky"), cell("slower"), cell("unsettled")
 	known.Differences = []compare.Difference{{
-		Kind: compare.Claim, Of: "exposure", Sentence: "the greatest weight", Basis: compare.OnModel, Known: true,
-		A: compare.Saw{Observed: "1", Predicted: "1", Result: held}, B: compare.Saw{Observed: "2", Predicted: "2", Result: held},
+		Kind: compare.Claim, Of: "exposure", Sentence: "the greatest weight", Basis: compare.BasisModel, Known: true,
+		A: compare.SideResult{Observed: "1", Predicted: "1", Result: held}, B: compare.SideResult{Observed: "2", Predicted: "2", Result: held},
 	}}
 	unknown.Differences = []compare.Difference{{
-		Kind: compare.Claim, Of: "weights", Basis: compare.OnModel,
-		A: compare.Saw{Observed: "0 → 100", Predicted: "0 → 100", Result: held}, B: compare.Saw{Observed: "0 → 50", Predicted: "0 → 100", Result: broken},
+		Kind: compare.Claim, Of: "weights", Basis: compare.BasisModel,
+		A: compare.SideResult{Observed: "0 → 100", Predicted: "0 → 100", Result: held}, B: compare.SideResult{Observed: "0 → 50", Predicted: "0 → 100", Result: broken},
 	}, {
-		Kind: compare.Transition, Of: "weight", Basis: compare.OnRuns, A: compare.Saw{Observed: "0 → 100"}, B: compare.Saw{Observed: "0 → 50"},
+		Kind: compare.Transition, Of: "weight", Basis: compare.BasisRuns, A: compare.SideResult{Observed: "0 → 100"}, B: compare.SideResult{Observed: "0 → 50"},
 	}}
 	worse.Differences = []compare.Difference{{
-		Kind: compare.Guard, Of: "overload", Basis: compare.OnModel, Known: true, Worse: true,
-		A: compare.Saw{Observed: "worst 10", Predicted: "worst 10", Result: broken}, B: compare.Saw{Observed: "worst 20", Predicted: "worst 20", Result: broken},
+		Kind: compare.Guard, Of: "overload", Basis: compare.BasisModel, Known: true, Worse: true,
+		A: compare.SideResult{Observed: "worst 10", Predicted: "worst 10", Result: broken}, B: compare.SideResult{Observed: "worst 20", Predicted: "worst 20", Result: broken},
 	}}
-	flaky.Varies = []compare.Varied{{Side: "B", Kind: compare.Claim, Of: "weights", What: "held in 1 of 2, broken in 1 of 2", Unsure: true, Held: &[2]compare.Share{{K: 2, N: 2}, {K: 1, N: 2}}}}
+	flaky.Varies = []compare.Variation{{Side: "B", Kind: compare.Claim, Of: "weights", What: "held in 1 of 2, broken in 1 of 2", Unreliable: true, Held: &[2]compare.Fraction{{K: 2, N: 2}, {K: 1, N: 2}}}}
 	slower.Differences = []compare.Difference{{
-		Kind: compare.Duration, Of: "step go", Basis: compare.OnRuns, A: compare.Saw{Observed: "1 s"}, B: compare.Saw{Observed: "2 s"},
+		Kind: compare.Duration, Of: "step go", Basis: compare.BasisRuns, A: compare.SideResult{Observed: "1 s"}, B: compare.SideResult{Observed: "2 s"},
 		Unit: "s", Shift: &stats.Shift{N: 4, M: 4, Median: 1, Low: 0.9, High: 1.25, Bounded: true, P: 0.03},
 	}}
 	unsettled.Unsettled = []compare.Difference{{
-		Kind: compare.Order, Of: "weight = 100", Basis: compare.TooFew, A: compare.Saw{Observed: "before pods = 2"}, B: compare.Saw{Observed: "after pods = 2"},
+		Kind: compare.Order, Of: "weight = 100", Basis: compare.BasisTooFewRuns, A: compare.SideResult{Observed: "before pods = 2"}, B: compare.SideResult{Observed: "after pods = 2"},
 	}, {
-		Kind: compare.Duration, Of: "step stop", Basis: compare.TooFew, A: compare.Saw{Observed: "1 s"}, B: compare.Saw{Observed: "2 s"}, Unit: "s", Shift: &stats.Shift{Median: 1},
+		Kind: compare.Duration, Of: "step stop", Basis: compare.BasisTooFewRuns, A: compare.SideResult{Observed: "1 s"}, B: compare.SideResult{Observed: "2 s"}, Unit: "s", Shift: &stats.Shift{Median: 1},
 	}}
 	return compare.Comparison{
-		Format: compare.Format, A: "argo-rollouts v1", B: "argo-rollouts v2", Alpha: stats.Alpha, Enough: 4,
-		Cells: []compare.Cell{known, unknown, worse, flaky, slower, unsettled, cell("same")}, OnlyA: []compare.Name{{Cell: "gone", Provider: "embedded"}},
+		Format: compare.Format, A: "argo-rollouts v1", B: "argo-rollouts v2", Alpha: stats.Alpha, RunsNeeded: 4,
+		Cells: []compare.CellPair{known, unknown, worse, flaky, slower, unsettled, cell("same")}, OnlyA: []compare.CellID{{Cell: "gone", Provider: "embedded"}},
 	}
 }
 
@@ -76,16 +76,18 @@ func TestGatesAndComparisonsMatchTheirGoldenFiles(t *testing.T) {
 		},
 	}})
 	for name, write := range map[string]func(w io.Writer) error{
-		"gate.text":         func(w io.Writer) error { return report.Gate(w, d, report.TextOptions{}) },
-		"gate.text-color":   func(w io.Writer) error { return report.Gate(w, d, report.TextOptions{Color: true}) },
-		"gate.markdown":     func(w io.Writer) error { return report.GateMarkdown(w, d) },
-		"compared.text":     func(w io.Writer) error { return report.Comparison(w, c, report.TextOptions{}) },
-		"compared.verbose":  func(w io.Writer) error { return report.Comparison(w, c, report.TextOptions{Verbose: true, Width: 80}) },
+		"gate.text":       func(w io.Writer) error { return report.GateText(w, d, report.TextOptions{}) },
+		"gate.text-color": func(w io.Writer) error { return report.GateText(w, d, report.TextOptions{Color: true}) },
+		"gate.markdown":   func(w io.Writer) error { return report.GateMarkdown(w, d) },
+		"compared.text":   func(w io.Writer) error { return report.ComparisonText(w, c, report.TextOptions{}) },
+		"compared.verbose": func(w io.Writer) error {
+			return report.ComparisonText(w, c, report.TextOptions{Verbose: true, Width: 80})
+		},
 		"compared.markdown": func(w io.Writer) error { return report.ComparisonMarkdown(w, c) },
 		"compared.json":     func(w io.Writer) error { return report.ComparisonJSON(w, c, 1) },
-		"compared.one-line": func(w io.Writer) error { _, err := io.WriteString(w, report.ComparisonStory(c)+"\n"); return err },
+		"compared.one-line": func(w io.Writer) error { _, err := io.WriteString(w, report.ComparisonSummary(c)+"\n"); return err },
 		"compared.none-left": func(w io.Writer) error {
-			return report.Comparison(w, compare.Comparison{Cells: c.Cells[6:]}, report.TextOptions{})
+			return report.ComparisonText(w, compare.Comparison{Cells: c.Cells[6:]}, report.TextOptions{})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -117,7 +119,7 @@ func TestGateAsPageAndAsJSON(t *testing.T) {
 	var got struct {
 		Outcome  judge.Outcome
 		ExitCode int
-		Cells    []gate.Cell
+		Cells    []gate.CellResult
 	}
 	if err := json.Unmarshal(text.Bytes(), &got); err != nil || got.Outcome != judge.Fail || got.ExitCode != 1 || len(got.Cells) != len(d.Cells) {
 		t.Errorf("%v: %+v", err, got)

@@ -10,24 +10,26 @@ import (
 )
 
 // variants returns one run for each outcome.
-func variants(t testing.TB) map[string]Run {
-	return map[string]Run{"pass": passing(t), "fail": failing(t), "inconclusive": inconclusive(t), "invalid": invalid(t)}
+func variants(t testing.TB) map[string]RunData {
+	return map[string]RunData{"pass": passing(t), "fail": failing(t), "inconclusive": inconclusive(t), "invalid": invalid(t)}
 }
 
 // withTraffic returns the variants and a run with traffic statistics.
-func withTraffic(t testing.TB) map[string]Run {
+func withTraffic(t testing.TB) map[string]RunData {
 	out := variants(t)
 	out["measured"] = measuredRun(t)
 	return out
 }
 
-func runs(t testing.TB) []Run { return []Run{passing(t), failing(t), inconclusive(t), invalid(t)} }
+func runs(t testing.TB) []RunData {
+	return []RunData{passing(t), failing(t), inconclusive(t), invalid(t)}
+}
 
 func verdicts(t testing.TB) []judge.Verdict { return verdictsOf(runs(t)) }
 
 // many returns more than MaxDetailedRuns runs. One needs no attention, and one has changed
 // parameters.
-func many(t testing.TB) []Run {
+func many(t testing.TB) []RunData {
 	safe, changed := passing(t), failing(t)
 	safe.Verdict.Cell, safe.Verdict.Guards = "rollback-window/safe", nil
 	changed.Verdict.Cell, changed.Changed = "rollback-window/changed", []string{"replicas=7", "maxSurge=30%"}
@@ -35,15 +37,15 @@ func many(t testing.TB) []Run {
 }
 
 // onVerdicts adapts a renderer of verdicts to take runs.
-func onVerdicts(render func(io.Writer, []judge.Verdict) error) func(io.Writer, []Run) error {
-	return func(w io.Writer, rs []Run) error { return render(w, verdictsOf(rs)) }
+func onVerdicts(render func(io.Writer, []judge.Verdict) error) func(io.Writer, []RunData) error {
+	return func(w io.Writer, rs []RunData) error { return render(w, verdictsOf(rs)) }
 }
 
 func TestFormatsMatchTheirGoldenFiles(t *testing.T) {
-	text := func(o TextOptions) func(io.Writer, []Run) error {
-		return func(w io.Writer, rs []Run) error { return Text(w, rs, o) }
+	text := func(o TextOptions) func(io.Writer, []RunData) error {
+		return func(w io.Writer, rs []RunData) error { return Text(w, rs, o) }
 	}
-	formats := map[string]func(io.Writer, []Run) error{
+	formats := map[string]func(io.Writer, []RunData) error{
 		"text":        text(TextOptions{}),
 		"text-narrow": text(TextOptions{Width: 60}),
 		"text-color":  text(TextOptions{Color: true}),
@@ -56,14 +58,14 @@ func TestFormatsMatchTheirGoldenFiles(t *testing.T) {
 		for outcome, r := range one {
 			t.Run(format+"/"+outcome, func(t *testing.T) {
 				var b bytes.Buffer
-				if err := render(&b, []Run{r}); err != nil {
+				if err := render(&b, []RunData{r}); err != nil {
 					t.Fatal(err)
 				}
 				golden.Check(t, outcome+"."+format+".golden", b.Bytes())
 			})
 		}
 	}
-	all := map[string]func(io.Writer, []Run) error{
+	all := map[string]func(io.Writer, []RunData) error{
 		"text": text(TextOptions{}), "markdown": Markdown, "junit": onVerdicts(JUnit),
 		"json": onVerdicts(func(w io.Writer, vs []judge.Verdict) error { return JSONRuns(w, vs, 1) }),
 	}

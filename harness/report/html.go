@@ -20,10 +20,10 @@ import (
 //go:embed report.html.tmpl report.css report.js compare.html.tmpl compare.css campaign.html.tmpl campaign.css campaign.js
 var assets embed.FS
 
-var page = parsed("report.html.tmpl")
+var page = lazyTemplate("report.html.tmpl")
 
 // lazyTemplate parses a page template on first use, because most commands write no HTML.
-func parsed(name string) func() *template.Template {
+func lazyTemplate(name string) func() *template.Template {
 	return sync.OnceValue(func() *template.Template {
 		return template.Must(template.New(name).Funcs(pageFuncs()).ParseFS(assets, "report.html.tmpl", name))
 	})
@@ -31,13 +31,13 @@ func parsed(name string) func() *template.Template {
 
 func pageFuncs() template.FuncMap {
 	return template.FuncMap{
-		"count": count, "number": number, "optional": optional, "secs": secs, "visible": visible, "soft": soft, "seenIn": seenIn, "unbroken": unbroken,
+		"count": count, "number": number, "optional": optional, "secs": secs, "visible": sanitize, "soft": withSoftBreaks, "seenIn": formatObjectRefs, "unbroken": isShortNumber,
 	}
 }
 
 // HTML writes a run's report as a self-contained page that works offline and without JavaScript. It
 // fails if w fails or the chart uses an undefined series, which is a bug.
-func HTML(w io.Writer, r Run) error {
+func HTML(w io.Writer, r RunData) error {
 	c, err := newChart(r)
 	if err != nil {
 		return err
@@ -84,7 +84,7 @@ type pageView struct {
 type badge struct{ Word, Class, Glyph string }
 
 // badges returns one badge per label, each with its own text, symbol and colour.
-func badges(a Answers) []badge {
+func badges(a Summary) []badge {
 	var out []badge
 	for _, word := range a.words() {
 		b := badge{strings.ToUpper(word), word, "?"}
@@ -123,7 +123,7 @@ type binaryView struct {
 
 type pair struct{ Name, Value string }
 
-func newView(r Run, c *chart) (pageView, error) {
+func newView(r RunData, c *chart) (pageView, error) {
 	v := r.Verdict
 	css, err := assets.ReadFile("report.css")
 	if err != nil {
@@ -135,8 +135,8 @@ func newView(r Run, c *chart) (pageView, error) {
 	}
 	out := pageView{
 		CSS: template.CSS(css), JS: template.JS(js), // embedded in the binary, so trusted
-		Title: AnswersOf(v).String() + " " + v.Cell, Answers: badges(AnswersOf(v)),
-		Story: story(v), Fidelity: fidelity(v), Verdict: v, Versions: versions(v), Edits: edits(v),
+		Title: Summarize(v).String() + " " + v.Cell, Answers: badges(Summarize(v)),
+		Story: runSentence(v), Fidelity: fidelity(v), Verdict: v, Versions: versions(v), Edits: edits(v),
 		Recorded: count(int(v.Facts), "fact") + " in " + secs(v.LastedSec),
 		Chart:    c, Tables: r.Prediction.Tables,
 		Facts: pairs(v.Cluster.Facts), Params: params(r.Header.Params), Run: runPairs(r),
@@ -160,7 +160,7 @@ func newView(r Run, c *chart) (pageView, error) {
 
 func (p *pageView) traffic(v judge.Verdict) {
 	p.Measured = measureTables(v)
-	if t := threeWay(v); len(t.Rows) > 0 {
+	if t := disagreementTable(v); len(t.Rows) > 0 {
 		p.ThreeWay = &t
 	}
 	for _, d := range v.Disagreements {
@@ -175,7 +175,7 @@ func (p *pageView) traffic(v judge.Verdict) {
 	}
 }
 
-func (p *pageView) results(r Run) {
+func (p *pageView) results(r RunData) {
 	v := r.Verdict
 	claims, guards := tallyClaims(v), tallyGuards(v)
 	p.ClaimsHeld = fmt.Sprintf("%d of %d held", claims.held, claims.all)
@@ -196,7 +196,7 @@ func (p *pageView) results(r Run) {
 }
 
 // isShortNumber reports whether a table cell is a short number, which must not wrap.
-func unbroken(cell string) bool {
+func isShortNumber(cell string) bool {
 	return len(cell) > 0 && len(cell) <= 30 && (cell[0] == '-' || '0' <= cell[0] && cell[0] <= '9')
 }
 
@@ -204,8 +204,8 @@ func unbroken(cell string) bool {
 var breakable = regexp.MustCompile(`(/|[a-z]\.)([a-zA-Z])`)
 
 // withSoftBreaks escapes s and allows line breaks after slashes and dots.
-func soft(s string) template.HTML {
-	escaped := template.HTMLEscapeString(visible(s))
+func withSoftBreaks(s string) template.HTML {
+	escaped := template.HTMLEscapeString(sanitize(s))
 	return template.HTML(breakable.ReplaceAllString(escaped, "$1<wbr>$2"))
 }
 
@@ -222,7 +222,7 @@ func glyph(s judge.Status) string {
 
 // instant formats a time relative to both the chart and the recording. The judge's messages use the
 // latter.
-func instant(sec *float64, r Run) string {
+func instant(sec *float64, r RunData) string {
 	if sec == nil {
 		return ""
 	}
@@ -240,16 +240,16 @@ func instant(sec *float64, r Run) string {
 
 func newBullet(g judge.GuardResult) bullet {
 	b := bullet{-1, -1, -1}
-	most := g.Limit
+	upper := g.Limit
 	for _, v := range []*float64{g.Worst, g.Expected} {
 		if v != nil {
-			most = max(most, *v)
+			upper = max(upper, *v)
 		}
 	}
-	if !(most > 0) {
+	if !(upper > 0) {
 		return b
 	}
-	scale := func(v float64) float64 { return round3(max(0, v/most*96)) }
+	scale := func(v float64) float64 { return round3(max(0, v/upper*96)) }
 	b.Limit = scale(g.Limit)
 	if g.Worst != nil {
 		b.Worst = scale(*g.Worst)
@@ -291,7 +291,7 @@ func params(raw json.RawMessage) []pair {
 }
 
 // runPairs returns the fields that identify the run.
-func runPairs(r Run) []pair {
+func runPairs(r RunData) []pair {
 	v := r.Verdict
 	out := []pair{{"run", v.RunID}, {"drill", v.Drill}, {"cell", v.Cell}, {"repetition", fmt.Sprint(v.Repetition)}}
 	if r.Header.RunID != "" {

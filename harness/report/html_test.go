@@ -36,7 +36,7 @@ func TestWritePages(t *testing.T) {
 	}
 }
 
-func renderHTML(t testing.TB, r Run) []byte {
+func renderHTML(t testing.TB, r RunData) []byte {
 	t.Helper()
 	var b bytes.Buffer
 	if err := HTML(&b, r); err != nil {
@@ -64,7 +64,7 @@ func elements(t *testing.T, page []byte, visit func(n *html.Node, attr map[strin
 	}
 }
 
-func TestPageIsWholeInItself(t *testing.T) {
+func TestPageIsSelfContained(t *testing.T) {
 	runs := withTraffic(t)
 	runs["hostile"] = hostile(t)
 	for name, r := range runs {
@@ -107,7 +107,7 @@ func TestPageIsWholeInItself(t *testing.T) {
 	}
 }
 
-func TestPageSaysWhatMatters(t *testing.T) {
+func TestPageShowsKeyResults(t *testing.T) {
 	runs := withTraffic(t)
 	for name, want := range map[string][]string{
 		"pass": {"AS PREDICTED", "UNSAFE", "BROKEN (as predicted)", "as the model predicts, and unsafe", "predicted 0 → 100 → 0: followed", "worst 20, as predicted",
@@ -193,11 +193,11 @@ func TestChartOfAnUnknownSeriesIsAnError(t *testing.T) {
 }
 
 // long returns a run whose series changes 5,000 times and follows no prediction.
-func long(t testing.TB) Run {
-	tp := newTape(t, header("long", 1))
+func long(t testing.TB) RunData {
+	tp := newRecordingBuilder(t, header("long", 1))
 	tp.step(0, 500, "roll back", "", func() {
 		for i := range 5000 {
-			tp.fact(recording.Fact{T: at9(float64(i) / 10), Sample: &recording.Sample{Series: "qps", Value: 100 + 50*math.Sin(float64(i)/40) + float64(i%7)}})
+			tp.fact(recording.Record{T: at9(float64(i) / 10), Sample: &recording.Sample{Series: "qps", Value: 100 + 50*math.Sin(float64(i)/40) + float64(i%7)}})
 		}
 	})
 	return tp.run(500.5, judge.Prediction{
@@ -208,7 +208,7 @@ func long(t testing.TB) Run {
 	}, judge.Gate{})
 }
 
-func TestChartSaysOnlyWhatItShows(t *testing.T) {
+func TestChartLegendMatchesContent(t *testing.T) {
 	r := passing(t)
 	if text := plainText(t, renderHTML(t, r)); !strings.Contains(text, "Pale bands") || !strings.Contains(text, "Controller events") {
 		t.Error("want bands, and events of the controller")
@@ -216,11 +216,11 @@ func TestChartSaysOnlyWhatItShows(t *testing.T) {
 	r.Prediction.Chart.Panels = []judge.Panel{{Title: "pods", Unit: "pods", Lines: []judge.Line{{Series: "available{v1}", Label: "available by the status"}}}}
 	r.Verdict.Components = nil
 	text := plainText(t, renderHTML(t, r))
-	for said, want := range map[string]bool{
+	for parts, want := range map[string]bool{
 		"Pale bands": false, "Controller events": false, "Events: argo-rollouts": true, "pods pods": false, "available by the status 20": true,
 	} {
-		if strings.Contains(text, said) != want {
-			t.Errorf("%q: want %t", said, want)
+		if strings.Contains(text, parts) != want {
+			t.Errorf("%q: want %t", parts, want)
 		}
 	}
 }
@@ -279,12 +279,12 @@ func luminance(t *testing.T, hex string) float64 {
 	return 0.2126*channel(16) + 0.7152*channel(8) + 0.0722*channel(0)
 }
 
-func TestRareLinesAreDrawnWhereThereIsSomething(t *testing.T) {
+func TestSparseAreasAreDrawnOnlyAboveZero(t *testing.T) {
 	r := measuredRun(t)
 	text := plainText(t, renderHTML(t, r))
-	for said, want := range map[string]bool{"no request failed": false, "no-endpoint": true, "timed-out": false} {
-		if strings.Contains(text, said) != want {
-			t.Errorf("%q: want %t", said, want)
+	for parts, want := range map[string]bool{"no request failed": false, "no-endpoint": true, "timed-out": false} {
+		if strings.Contains(text, parts) != want {
+			t.Errorf("%q: want %t", parts, want)
 		}
 	}
 	panel := &r.Prediction.Chart.Panels[1]

@@ -12,7 +12,7 @@ import (
 const RunsFormat = "reckon/runs/v1"
 
 // JSON writes verdict.json: indented, and byte-identical for equal input.
-func JSON(w io.Writer, v judge.Verdict) error { return encode(w, whole(v)) }
+func JSON(w io.Writer, v judge.Verdict) error { return encode(w, withEmptySlices(v)) }
 
 // JSONRuns writes all runs of a command as JSON, with their overall outcome and the exit code.
 func JSONRuns(w io.Writer, vs []judge.Verdict, exitCode int) error {
@@ -21,9 +21,9 @@ func JSONRuns(w io.Writer, vs []judge.Verdict, exitCode int) error {
 		Outcome  judge.Outcome   `json:"outcome"`
 		ExitCode int             `json:"exitCode"`
 		Runs     []judge.Verdict `json:"runs"`
-	}{RunsFormat, joint(vs, exitCode), exitCode, make([]judge.Verdict, len(vs))}
+	}{RunsFormat, overallOutcome(vs, exitCode), exitCode, make([]judge.Verdict, len(vs))}
 	for i, v := range vs {
-		out.Runs[i] = whole(v)
+		out.Runs[i] = withEmptySlices(v)
 	}
 	return encode(w, out)
 }
@@ -34,16 +34,16 @@ const Aborted judge.Outcome = "aborted"
 // exitAborted is the documented exit code for interrupted runs.
 const exitAborted = 5
 
-func joint(vs []judge.Verdict, exitCode int) judge.Outcome {
+func overallOutcome(vs []judge.Verdict, exitCode int) judge.Outcome {
 	if exitCode == exitAborted {
 		return Aborted
 	}
-	return Outcome(vs)
+	return WorstOutcome(vs)
 }
 
 // WorstOutcome returns the worst outcome of the runs, in the order fail, invalid, inconclusive,
 // pass. It returns inconclusive if there are no runs.
-func Outcome(vs []judge.Verdict) judge.Outcome {
+func WorstOutcome(vs []judge.Verdict) judge.Outcome {
 	rank := map[judge.Outcome]int{judge.Pass: 0, judge.Undecided: 1, judge.Invalid: 2, judge.Fail: 3}
 	if len(vs) == 0 {
 		return judge.Undecided
@@ -58,7 +58,7 @@ func Outcome(vs []judge.Verdict) judge.Outcome {
 }
 
 // withEmptySlices replaces nil slices with empty ones, so that the JSON has no null lists.
-func whole(v judge.Verdict) judge.Verdict {
+func withEmptySlices(v judge.Verdict) judge.Verdict {
 	if v.Claims == nil {
 		v.Claims = []judge.ClaimResult{}
 	}

@@ -14,13 +14,13 @@ import (
 // testcase "run", which is an error if the run proves nothing; an empty suite would pass.
 func JUnit(w io.Writer, vs []judge.Verdict) error {
 	all := junitSuites{Name: "reckon"}
-	place := map[[2]string]int{}
+	suiteIndex := map[[2]string]int{}
 	for _, v := range vs {
 		key := [2]string{v.Drill, v.Cell}
-		i, ok := place[key]
+		i, ok := suiteIndex[key]
 		if !ok {
 			i = len(all.Suites)
-			place[key] = i
+			suiteIndex[key] = i
 			all.Suites = append(all.Suites, junitSuite{Name: v.Drill + "/" + v.Cell})
 		}
 		all.Suites[i].add(v)
@@ -138,7 +138,7 @@ func (s *junitSuite) properties(v judge.Verdict) {
 	put("run", v.RunID)
 	put("drill", v.Drill)
 	put("scenario", v.Scenario)
-	put("answers", AnswersOf(v).Plain())
+	put("answers", Summarize(v).Plain())
 	put("model", v.Model)
 	for _, c := range v.Components {
 		put("version "+c.Name, c.Version)
@@ -162,13 +162,13 @@ func (s *junitSuite) properties(v judge.Verdict) {
 // runCase returns the "run" test case. It is an error if the run is invalid or has no claims.
 func runCase(v judge.Verdict) junitCase {
 	if v.Outcome == judge.Invalid || v.Outcome == judge.Undecided && len(v.Claims) == 0 {
-		return junitCase{Error: &junitMessage{story(v), string(v.Outcome), lines(v.Reasons...)}}
+		return junitCase{Error: &junitMessage{runSentence(v), string(v.Outcome), lines(v.Reasons...)}}
 	}
-	return junitCase{SystemOut: &junitText{lines(append([]string{AnswersOf(v).String() + ": " + story(v)}, measured(v)...)...)}}
+	return junitCase{SystemOut: &junitText{lines(append([]string{Summarize(v).String() + ": " + runSentence(v)}, measureLines(v)...)...)}}
 }
 
 // measureLines returns the traffic statistics as lines of text.
-func measured(v judge.Verdict) []string {
+func measureLines(v judge.Verdict) []string {
 	var out []string
 	for _, t := range measureTables(v) {
 		out = append(out, t.Title)
@@ -189,11 +189,11 @@ func namedCells(head, row []string) string {
 }
 
 // disagreementLines returns one line per disagreement that the claim found.
-func disagreed(v judge.Verdict, claim string) []string {
+func disagreementLines(v judge.Verdict, claim string) []string {
 	var out []string
 	for _, d := range v.Disagreements {
 		if d.Claim == claim {
-			out = append(out, namedCells(threeWay(v).Head, disagreementRow(d)))
+			out = append(out, namedCells(disagreementTable(v).Head, disagreementRow(d)))
 		}
 	}
 	return out
@@ -202,8 +202,8 @@ func disagreed(v judge.Verdict, claim string) []string {
 func claimCase(v judge.Verdict, c judge.ClaimResult) junitCase {
 	parts := []string{c.Sentence,
 		field("predicted", c.Predicted), field("observed", c.Observed), field("why", c.Why), field("at", at(c.AtSec)),
-		field("basis", strings.Join(c.Basis, "; ")), field("object versions", seenIn(c.Objects...))}
-	text := lines(append(parts, disagreed(v, c.ID)...)...)
+		field("basis", strings.Join(c.Basis, "; ")), field("object versions", formatObjectRefs(c.Objects...))}
+	text := lines(append(parts, disagreementLines(v, c.ID)...)...)
 	summary := fmt.Sprintf("predicted %s, observed %s", c.Predicted, c.Observed)
 	return result(v, c.Status, v.Gate.Claims, claimWord(c, v.Gate), summary, c.Why, text)
 }
@@ -212,7 +212,7 @@ func guardCase(v judge.Verdict, g judge.GuardResult) junitCase {
 	text := lines(g.Sentence,
 		field("limit", number(g.Limit)), field("predicted worst", optional(g.Expected)), field("observed worst", optional(g.Worst)),
 		field("above for", secs(g.AboveSec)), field("why", g.Why), field("at", at(g.AtSec)), field("meaning", guardMeaning(g, v.Gate)),
-		field("basis", strings.Join(g.Basis, "; ")), field("object versions", seenIn(g.Objects...)))
+		field("basis", strings.Join(g.Basis, "; ")), field("object versions", formatObjectRefs(g.Objects...)))
 	summary := fmt.Sprintf("limit %s, predicted worst %s, observed worst %s", number(g.Limit), optional(g.Expected), optional(g.Worst))
 	label := guardWord(g)
 	if g.Status == judge.Broken && v.Gate.Guards == "report" {
@@ -255,7 +255,7 @@ func lines(parts ...string) string {
 	var out []string
 	for _, p := range parts {
 		if p != "" {
-			out = append(out, visible(strings.ToValidUTF8(p, "\ufffd")))
+			out = append(out, sanitize(strings.ToValidUTF8(p, "\ufffd")))
 		}
 	}
 	return strings.Join(out, "\n")

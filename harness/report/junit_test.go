@@ -8,7 +8,7 @@ import (
 )
 
 // GitLab and Jenkins identify a test case by its class and name, not by its suite.
-func TestCellsStayApartWhereSuitesAreNotShown(t *testing.T) {
+func TestJUnitCaseNamesAreUniqueAcrossSuites(t *testing.T) {
 	var vs []judge.Verdict
 	for _, cell := range []string{"rollback-window[argo-rollouts=v1.8.2]", "rollback-window[argo-rollouts=v1.8.3]"} {
 		for repetition := range 2 {
@@ -36,7 +36,7 @@ func TestCellsStayApartWhereSuitesAreNotShown(t *testing.T) {
 	}
 }
 
-func TestTheRunsOfASuiteTakeItsTime(t *testing.T) {
+func TestJUnitSuiteTimeIsSumOfRuns(t *testing.T) {
 	for _, s := range readJUnit(t, verdicts(t)...).Suites {
 		var runs []string
 		for _, c := range s.Cases {

@@ -108,7 +108,7 @@ func guardMeaning(g judge.GuardResult, gate judge.Gate) string {
 }
 
 // runSentence summarizes a run in one sentence.
-func story(v judge.Verdict) string {
+func runSentence(v judge.Verdict) string {
 	claims := tallyClaims(v)
 	if v.Stopped {
 		return "The drill was stopped deliberately, so its results are incomplete: " + first(v.Reasons) + "."
@@ -120,12 +120,12 @@ func story(v judge.Verdict) string {
 		return fmt.Sprintf("Too little was seen to tell: %s.", first(v.Reasons))
 	}
 	if claims.broken > 0 {
-		return brokenStory(v, claims) + guardStory(v, false)
+		return brokenClaimClause(v, claims) + guardClause(v, false)
 	}
 	if claims.all == 1 {
-		return "The one claim held" + guardStory(v, true)
+		return "The one claim held" + guardClause(v, true)
 	}
-	return fmt.Sprintf("All %d claims held", claims.all) + guardStory(v, true)
+	return fmt.Sprintf("All %d claims held", claims.all) + guardClause(v, true)
 }
 
 func first(reasons []string) string {
@@ -139,7 +139,7 @@ func first(reasons []string) string {
 }
 
 // brokenClaimClause gives the predicted and observed values of the first broken claim.
-func brokenStory(v judge.Verdict, t tally) string {
+func brokenClaimClause(v judge.Verdict, t tally) string {
 	for _, c := range v.Claims {
 		if c.Status == judge.Broken {
 			return fmt.Sprintf("%d of %s broke: %s was predicted as %s and observed as %s",
@@ -154,24 +154,24 @@ const everyGuardHeld = "; every guard held."
 
 // headline returns the summary sentence for a list, without the remark that every guard held.
 func headline(v judge.Verdict) string {
-	if told, safe := strings.CutSuffix(story(v), everyGuardHeld); safe {
-		return told + "."
+	if reported, safe := strings.CutSuffix(runSentence(v), everyGuardHeld); safe {
+		return reported + "."
 	}
-	return story(v)
+	return runSentence(v)
 }
 
 // guardClause returns the part of the summary sentence about guards. Of several broken guards it
 // prefers an unpredicted one, so that a worse run is never presented as predicted.
-func guardStory(v judge.Verdict, claimsHeld bool) string {
+func guardClause(v judge.Verdict, claimsHeld bool) string {
 	var broken []judge.GuardResult
-	told := 0
+	reported := 0
 	for _, g := range v.Guards {
 		if g.Status != judge.Broken || g.Worst == nil {
 			continue
 		}
 		broken = append(broken, g)
-		if asPredicted(broken[told]) && !asPredicted(g) || brokeUnexpectedly(g) && !brokeUnexpectedly(broken[told]) {
-			told = len(broken) - 1
+		if asPredicted(broken[reported]) && !asPredicted(g) || brokeUnexpectedly(g) && !brokeUnexpectedly(broken[reported]) {
+			reported = len(broken) - 1
 		}
 	}
 	unclear := tallyGuards(v).unclear
@@ -183,7 +183,7 @@ func guardStory(v judge.Verdict, claimsHeld bool) string {
 	case len(broken) == 0:
 		return everyGuardHeld
 	}
-	g := broken[told]
+	g := broken[reported]
 	what := fmt.Sprintf("%s reached %s against a limit of %s, for %s", g.ID, number(*g.Worst), number(g.Limit), secs(g.AboveSec))
 	if brokeUnexpectedly(g) {
 		what += ", although the model predicted it safe"

@@ -42,7 +42,7 @@ type mark struct {
 }
 
 // freeSpan is an empty part of a row that may hold its label.
-type stretch struct {
+type freeSpan struct {
 	left, right float64
 	// alignRight is set if the label belongs to the item after the span.
 	alignRight bool
@@ -53,7 +53,7 @@ type stretch struct {
 const pixelsWide, pixelsPerRune = 860.0, 6.6
 
 // positionLabel puts the label in the first span that is wide enough, or else above the row.
-func (r *laneRow) place(stretches ...stretch) {
+func (r *laneRow) positionLabel(stretches ...freeSpan) {
 	need := 100 * (float64(utf8.RuneCountInString(r.Label))*pixelsPerRune + 14) / pixelsWide
 	for _, s := range stretches {
 		if s.right-s.left >= need {
@@ -68,7 +68,7 @@ func (r *laneRow) place(stretches ...stretch) {
 func barRow(class, label string, b bar) laneRow {
 	r := laneRow{Class: class, Label: label, Bars: []bar{b}}
 	end := b.Left + b.Width
-	r.place(stretch{b.Left, end, false}, stretch{end, 100, false}, stretch{0, b.Left, true})
+	r.positionLabel(freeSpan{b.Left, end, false}, freeSpan{end, 100, false}, freeSpan{0, b.Left, true})
 	return r
 }
 
@@ -77,13 +77,13 @@ func barRow(class, label string, b bar) laneRow {
 func tickRow(class, label string, ticks []mark) laneRow {
 	r := laneRow{Class: class, Label: label, Ticks: ticks}
 	first, last := ticks[0].At, ticks[len(ticks)-1].At
-	widest := stretch{}
+	widest := freeSpan{}
 	for i := 1; i < len(ticks); i++ {
-		if s := (stretch{ticks[i-1].At, ticks[i].At, false}); s.right-s.left > widest.right-widest.left {
+		if s := (freeSpan{ticks[i-1].At, ticks[i].At, false}); s.right-s.left > widest.right-widest.left {
 			widest = s
 		}
 	}
-	r.place(stretch{last, 100, false}, stretch{0, first, true}, widest)
+	r.positionLabel(freeSpan{last, 100, false}, freeSpan{0, first, true}, widest)
 	return r
 }
 

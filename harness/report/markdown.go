@@ -13,7 +13,7 @@ import (
 
 // Markdown writes the runs for a pull request, a job summary or a committed baseline. Its tables
 // diff well line by line.
-func Markdown(w io.Writer, rs []Run) error {
+func Markdown(w io.Writer, rs []RunData) error {
 	var b strings.Builder
 	if vs := verdictsOf(rs); len(vs) > 1 {
 		markdownSummary(&b, vs)
@@ -23,8 +23,8 @@ func Markdown(w io.Writer, rs []Run) error {
 		if i > 0 || len(rs) > 1 {
 			b.WriteString("\n")
 		}
-		if len(rs) > Few { // each call runs the model dozens of times
-			r.Turns = nil
+		if len(rs) > MaxDetailedRuns { // each call runs the model dozens of times
+			r.DecisiveParams = nil
 		}
 		markdownRun(&b, r)
 	}
@@ -37,14 +37,14 @@ func markdownSummary(b *strings.Builder, vs []judge.Verdict) {
 	markdownRow(b, "Outcome", "Safety", "Scenario", "Cell", "Repetition", "Claims held", "Guards held")
 	markdownRow(b, "---", "---", "---", "---", "---:", "---:", "---:")
 	for _, v := range vs {
-		a, c, g := AnswersOf(v), tallyClaims(v), tallyGuards(v)
-		markdownRow(b, markdownAnswer(a.Predicted), markdownAnswer(a.Safe), md(v.Scenario), md(v.Cell), fmt.Sprint(v.Repetition),
+		a, c, g := Summarize(v), tallyClaims(v), tallyGuards(v)
+		markdownRow(b, markdownLabel(a.Predicted), markdownLabel(a.Safe), md(v.Scenario), md(v.Cell), fmt.Sprint(v.Repetition),
 			fmt.Sprintf("%d of %d", c.held, c.all), fmt.Sprintf("%d of %d", g.held, g.all))
 	}
 }
 
 // markdownLabel formats a summary label, in bold unless it is good.
-func markdownAnswer(word string) string {
+func markdownLabel(word string) string {
 	switch word {
 	case "":
 		return "-"
@@ -54,9 +54,9 @@ func markdownAnswer(word string) string {
 	return "**" + strings.ToUpper(word) + "**"
 }
 
-func markdownRun(b *strings.Builder, r Run) {
+func markdownRun(b *strings.Builder, r RunData) {
 	v := r.Verdict
-	fmt.Fprintf(b, "## %s: %s\n\n%s\n\n", AnswersOf(v), md(v.Cell), md(story(v)))
+	fmt.Fprintf(b, "## %s: %s\n\n%s\n\n", Summarize(v), md(v.Cell), md(runSentence(v)))
 	fmt.Fprintf(b, "- Cell: %s\n- Versions: %s\n- Model: %s\n- Fidelity: %s\n",
 		md(runName(v)), md(strings.Join(versions(v), ", ")), md(v.Model), md(fidelity(v)))
 	if len(r.Changed) > 0 {
@@ -94,7 +94,7 @@ func markdownClaims(b *strings.Builder, v judge.Verdict) {
 	}
 }
 
-func markdownGuards(b *strings.Builder, r Run) {
+func markdownGuards(b *strings.Builder, r RunData) {
 	v := r.Verdict
 	if len(v.Guards) == 0 {
 		return
@@ -117,7 +117,7 @@ func markdownGuards(b *strings.Builder, r Run) {
 // markdownTraffic writes the weight disagreements, traffic statistics and claim detail tables.
 func markdownTraffic(b *strings.Builder, v judge.Verdict) {
 	if len(v.Disagreements) > 0 {
-		t := threeWay(v)
+		t := disagreementTable(v)
 		fmt.Fprintf(b, "\n%s:\n\n", md(t.Title))
 		markdownTable(b, t)
 	}
@@ -169,7 +169,7 @@ func markdownEvidence(b *strings.Builder, v judge.Verdict) {
 			text += ", at " + at(sec)
 		}
 		if len(objects) > 0 {
-			text += ", seen in " + md(seenIn(objects...))
+			text += ", seen in " + md(formatObjectRefs(objects...))
 		}
 		out = append(out, text)
 	}
@@ -223,7 +223,7 @@ func markdownRow(b *strings.Builder, cells ...string) {
 // md escapes Markdown and HTML markup, including the pipe that would end a table cell.
 func md(s string) string {
 	var b strings.Builder
-	for _, r := range visible(s) {
+	for _, r := range sanitize(s) {
 		switch r {
 		case '|', '\\', '`', '*', '[', ']', '_', '~':
 			b.WriteRune('\\')

@@ -99,12 +99,12 @@ type track struct {
 
 // absent reports whether a judge.SparseArea line is always zero.
 func (t track) absent() bool {
-	return t.line.Kind == judge.Rare && !slices.ContainsFunc(t.points, func(p series.Point) bool { return p.Value.Num > 0 })
+	return t.line.Kind == judge.SparseArea && !slices.ContainsFunc(t.points, func(p series.Point) bool { return p.Value.Num > 0 })
 }
 
 // format formats a value. Traffic values get three digits, because they come from only a few
 // hundred requests.
-func (t track) say(v series.Value) string {
+func (t track) format(v series.Value) string {
 	if v.Text == "" && slices.ContainsFunc(t.series.Resources, series.IsTraffic) {
 		return brief(v.Num)
 	}
@@ -160,11 +160,11 @@ func (b *chartBuilder) panel(_ int, p judge.Panel) error {
 // lines returns the panel's lines and one for each series that matches its SeriesPrefix.
 func (b *chartBuilder) lines(p judge.Panel) []judge.Line {
 	out := slices.Clone(p.Lines)
-	if p.Each == "" {
+	if p.SeriesPrefix == "" {
 		return out
 	}
-	for _, s := range b.set.Beginning(p.Each) {
-		out = append(out, judge.Line{Series: s.Name, Label: strings.TrimPrefix(s.Name, p.Each)})
+	for _, s := range b.set.WithPrefix(p.SeriesPrefix) {
+		out = append(out, judge.Line{Series: s.Name, Label: strings.TrimPrefix(s.Name, p.SeriesPrefix)})
 	}
 	return out
 }
@@ -215,7 +215,7 @@ func (b *chartBuilder) plot(out *panel, tracks []track) {
 		b.limits(out, t, y)
 		b.gaps(out, t)
 	}
-	spread(out.EndLabels)
+	separateLabels(out.EndLabels)
 	for _, l := range out.EndLabels {
 		b.out.widen(l.Text)
 	}
@@ -267,22 +267,22 @@ func (b *chartBuilder) line(out *panel, t track, y valueScale) plotLine {
 		return l
 	}
 	last := t.points[len(t.points)-1].Value
-	if t.line.Kind == judge.Rare {
-		l.Path = b.rare(t.points, y)
+	if t.line.Kind == judge.SparseArea {
+		l.Path = b.sparseArea(t.points, y)
 		l.Area = l.Path
 	} else {
-		l.Path = b.steplike(t.points, y)
+		l.Path = b.stepPath(t.points, y)
 	}
 	if len(t.low) > 0 && len(t.high) > 0 {
 		b.out.Intervals = true
 		l.Band = b.between(t.low, t.high, y)
 	}
-	if t.line.Kind != judge.Rare || last.Num > 0 {
-		out.EndLabels = append(out.EndLabels, endLabel{y.y(last.Num), shorten(t.line.Label, longestLabel) + " " + t.say(last), fmt.Sprintf("c%d", l.Color)})
+	if t.line.Kind != judge.SparseArea || last.Num > 0 {
+		out.EndLabels = append(out.EndLabels, endLabel{y.y(last.Num), shorten(t.line.Label, longestLabel) + " " + t.format(last), fmt.Sprintf("c%d", l.Color)})
 	}
 	if len(t.line.Predicted) > 0 {
 		b.out.Bands = true
-		b.ghost(out, &l, t, y)
+		b.drawPrediction(out, &l, t, y)
 	}
 	return l
 }
@@ -291,9 +291,9 @@ func (b *chartBuilder) hoverTrack(t track) hoverTrack {
 	h := hoverTrack{T: make([]float64, len(t.points)), V: make([]string, len(t.points))}
 	for i, p := range t.points {
 		h.T[i] = math.Round(b.x.seconds(p.T)*1000) / 1000
-		h.V[i] = t.say(p.Value)
+		h.V[i] = t.format(p.Value)
 		if low, high, ok := t.ends(p.T); ok {
-			h.V[i] += " (" + t.say(low) + " to " + t.say(high) + ")"
+			h.V[i] += " (" + t.format(low) + " to " + t.format(high) + ")"
 		}
 	}
 	return h
@@ -322,7 +322,7 @@ func (b *chartBuilder) end(points []series.Point, i int) time.Duration {
 }
 
 // stepPath returns the SVG path of a step line.
-func (b *chartBuilder) steplike(points []series.Point, y valueScale) string {
+func (b *chartBuilder) stepPath(points []series.Point, y valueScale) string {
 	var d strings.Builder
 	for i, p := range points {
 		if i == 0 {
@@ -338,7 +338,7 @@ func (b *chartBuilder) steplike(points []series.Point, y valueScale) string {
 // between returns the SVG path of the area between two step lines.
 func (b *chartBuilder) between(low, high []series.Point, y valueScale) string {
 	var d strings.Builder
-	d.WriteString(b.steplike(high, y))
+	d.WriteString(b.stepPath(high, y))
 	for i, p := range slices.Backward(low) {
 		d.WriteString("V" + px(y.y(p.Value.Num)) + "H" + permille(b.x.percent(low[i].T)))
 	}
@@ -346,7 +346,7 @@ func (b *chartBuilder) between(low, high []series.Point, y valueScale) string {
 }
 
 // sparseArea returns the SVG path of the areas in which the values are above zero.
-func (b *chartBuilder) rare(points []series.Point, y valueScale) string {
+func (b *chartBuilder) sparseArea(points []series.Point, y valueScale) string {
 	var d strings.Builder
 	up := false
 	zero := px(y.y(0))
@@ -369,7 +369,7 @@ func (b *chartBuilder) rare(points []series.Point, y valueScale) string {
 
 // drawPrediction draws a pale band behind the line wherever it matches the prediction, joined where
 // the order also matches. It highlights and labels deviations.
-func (b *chartBuilder) ghost(out *panel, l *plotLine, t track, y valueScale) {
+func (b *chartBuilder) drawPrediction(out *panel, l *plotLine, t track, y valueScale) {
 	a := align(t.values(), t.line.Predicted)
 	var ghost, departed strings.Builder
 	for i, p := range t.points {
@@ -397,7 +397,7 @@ func (b *chartBuilder) judgeOrder(out *panel, t track, a alignment, y valueScale
 		return true, "followed as far as was seen"
 	case a.followed():
 		return true, "followed"
-	case !b.reached && a.cutShort():
+	case !b.reached && a.truncated():
 		return true, "followed until the run ended, " + count(len(a.missing), "value") + " not reached"
 	}
 	return false, b.departures(out, t, a, y)
@@ -529,7 +529,7 @@ func (b *chartBuilder) strip(t track) laneRow {
 
 // separateLabels moves overlapping labels apart and keeps their order. It pushes them down first,
 // then back up from the bottom of the panel.
-func spread(labels []endLabel) {
+func separateLabels(labels []endLabel) {
 	slices.SortStableFunc(labels, func(a, b endLabel) int {
 		switch {
 		case a.Y < b.Y:

@@ -9,23 +9,23 @@ import (
 )
 
 // Sanitize escapes control characters and CI commands in one line of untrusted text.
-func Visible(s string) string { return visible(s) }
+func Sanitize(s string) string { return sanitize(s) }
 
 // Printer writes paragraphs and tables wrapped to the terminal's width. Commands use it for output
 // other than verdicts, such as lists, plans and predictions.
-type Page struct{ t textWriter }
+type Printer struct{ t textWriter }
 
 // NewPrinter returns a Printer that writes to w. A width of 0 disables wrapping.
-func NewPage(w io.Writer, width int) *Page {
+func NewPrinter(w io.Writer, width int) *Printer {
 	if width <= 0 {
 		width = math.MaxInt32
 	}
-	return &Page{textWriter{w: w, o: TextOptions{Width: width}}}
+	return &Printer{textWriter{w: w, o: TextOptions{Width: width}}}
 }
 
 // Text writes lead and then a paragraph with a hanging indent.
-func (p *Page) Text(lead, text string) {
-	if text = visible(text); utf8.RuneCountInString(lead+text) <= p.t.o.Width {
+func (p *Printer) Text(lead, text string) {
+	if text = sanitize(text); utf8.RuneCountInString(lead+text) <= p.t.o.Width {
 		p.t.print("%s%s\n", lead, text)
 		return
 	}
@@ -33,17 +33,17 @@ func (p *Page) Text(lead, text string) {
 }
 
 // List writes rows in columns.
-func (p *Page) List(rows ...[]string) {
+func (p *Printer) List(rows ...[]string) {
 	if len(rows) > 0 {
 		p.Table(make([]string, len(rows[0])), rows...)
 	}
 }
 
 // Table writes rows below column headings.
-func (p *Page) Table(heads []string, rows ...[]string) {
+func (p *Printer) Table(heads []string, rows ...[]string) {
 	tab := &table{}
 	for _, head := range heads {
-		tab.columns = append(tab.columns, column{head: visible(head)})
+		tab.columns = append(tab.columns, column{head: sanitize(head)})
 	}
 	for _, row := range rows {
 		tab.add(slices.Clone(row)...)
@@ -65,4 +65,4 @@ func (p *Page) Table(heads []string, rows ...[]string) {
 }
 
 // Err returns the first write error.
-func (p *Page) Err() error { return p.t.err }
+func (p *Printer) Err() error { return p.t.err }

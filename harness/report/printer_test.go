@@ -13,7 +13,7 @@ func TestPagesFitTheirTerminal(t *testing.T) {
 	name, sentence := strings.Repeat("name-", 12)+"end", strings.Repeat("of a sentence ", 12)+"end"
 	for _, width := range []int{0, 40, 80, 200} {
 		var out strings.Builder
-		page := report.NewPage(&out, width)
+		page := report.NewPrinter(&out, width)
 		page.Text("lead: ", sentence)
 		page.Table([]string{"NAME", "NUMBER", "MEANING"}, []string{name, "5", sentence}, []string{"x", "12", "short"})
 		page.List([]string{name, sentence})
@@ -37,7 +37,7 @@ func TestPagesShowControlCharacters(t *testing.T) {
 	t.Parallel()
 	const evil = "\x1b[31mred\x07\u202e"
 	var out strings.Builder
-	page := report.NewPage(&out, 80)
+	page := report.NewPrinter(&out, 80)
 	page.Text("", evil)
 	page.Table([]string{"A", "B"}, []string{evil, "x"})
 	if got := out.String(); strings.ContainsAny(got, "\x1b\x07\u202e") || strings.Count(got, `\x1b[31mred\a\u202e`) != 2 {

@@ -16,7 +16,7 @@ import (
 
 // RunData holds everything that a report shows about one run. Text and Markdown need only Verdict
 // and Changed. If Set is nil, the HTML page has no timeline.
-type Run struct {
+type RunData struct {
 	Header  recording.Header
 	Verdict judge.Verdict
 	// Changed lists the parameters that differ from their defaults, as NAME=VALUE.
@@ -26,21 +26,21 @@ type Run struct {
 	// Course caches the result of Sparkline, so that the caller can release Set.
 	Course string
 	// DecisiveParams optionally queries the model for the parameters that flip a guard's result.
-	Turns func() []judge.Turn
+	DecisiveParams func() []judge.DecisiveParam
 }
 
 // meanings returns, by guard ID, sentences that explain the result and what would flip it.
-func (r Run) meanings() map[string][]string {
+func (r RunData) meanings() map[string][]string {
 	out := map[string][]string{}
 	for _, g := range r.Verdict.Guards {
 		if m := guardMeaning(g, r.Verdict.Gate); m != "" {
 			out[g.ID] = append(out[g.ID], m)
 		}
 	}
-	if r.Turns == nil || len(r.Verdict.Guards) == 0 {
+	if r.DecisiveParams == nil || len(r.Verdict.Guards) == 0 {
 		return out
 	}
-	for _, t := range r.Turns() {
+	for _, t := range r.DecisiveParams() {
 		out[t.Guard] = append(out[t.Guard], t.String())
 	}
 	return out
@@ -114,7 +114,7 @@ func fidelity(v judge.Verdict) string {
 }
 
 // fidelities returns the distinct fidelity lines of the runs.
-func fidelities(rs []Run) []string {
+func fidelities(rs []RunData) []string {
 	var out []string
 	for _, r := range rs {
 		if f := fidelity(r.Verdict); !slices.Contains(out, f) {
@@ -131,7 +131,7 @@ func runName(v judge.Verdict) string {
 
 // formatObjectRefs lists object versions without duplicates. A resource that had no objects yet is
 // described as such.
-func seenIn(refs ...string) string {
+func formatObjectRefs(refs ...string) string {
 	var out []string
 	for ref := range strings.SplitSeq(strings.Join(refs, ", "), ", ") {
 		if resource, none := strings.CutPrefix(ref, "no "); none {
@@ -144,7 +144,7 @@ func seenIn(refs ...string) string {
 	return strings.Join(out, ", ")
 }
 
-func verdictsOf(rs []Run) []judge.Verdict {
+func verdictsOf(rs []RunData) []judge.Verdict {
 	out := make([]judge.Verdict, len(rs))
 	for i, r := range rs {
 		out[i] = r.Verdict

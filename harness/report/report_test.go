@@ -18,7 +18,7 @@ import (
 
 func ptr(v float64) *float64 { return &v }
 
-func TestGuardWordSaysWhetherTheModelSawItComing(t *testing.T) {
+func TestGuardLabelShowsPrediction(t *testing.T) {
 	for name, c := range map[string]struct {
 		guard judge.GuardResult
 		want  string
@@ -42,7 +42,7 @@ func TestGuardWordSaysWhetherTheModelSawItComing(t *testing.T) {
 	}
 }
 
-func TestStoryIsOneSentenceForEachOutcome(t *testing.T) {
+func TestRunSentenceForEachOutcome(t *testing.T) {
 	noClaim := judge.Verdict{Outcome: judge.Undecided, Reasons: []string{"the prediction makes no claim"}}
 	for name, c := range map[string]struct {
 		verdict judge.Verdict
@@ -55,14 +55,14 @@ func TestStoryIsOneSentenceForEachOutcome(t *testing.T) {
 		"no claim":     {noClaim, "Too little was seen to tell: the prediction makes no claim."},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := story(c.verdict); got != c.want {
+			if got := runSentence(c.verdict); got != c.want {
 				t.Errorf("got  %s\nwant %s", got, c.want)
 			}
 		})
 	}
 }
 
-func TestTheHeadlineTellsOfTheGuardThatWasNotForeseen(t *testing.T) {
+func TestHeadlinePrefersUnpredictedGuard(t *testing.T) {
 	guard := func(id string, expected, worst float64) judge.GuardResult {
 		return judge.GuardResult{ID: id, Limit: 1, Expected: &expected, Worst: &worst, AboveSec: 2, Status: judge.Broken}
 	}
@@ -77,32 +77,32 @@ func TestTheHeadlineTellsOfTheGuardThatWasNotForeseen(t *testing.T) {
 		"the first":    {[]judge.GuardResult{worse, foreseen}, "; errors reached 35 against a limit of 1, for 2 s, although the model predicted it safe (and 1 guard more)."},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := guardStory(judge.Verdict{Guards: c.guards}, true); got != c.want {
+			if got := guardClause(judge.Verdict{Guards: c.guards}, true); got != c.want {
 				t.Errorf("got  %s\nwant %s", got, c.want)
 			}
 		})
 	}
 }
 
-func TestSeenInNamesEachVersionOnce(t *testing.T) {
+func TestObjectRefsAreDeduplicated(t *testing.T) {
 	for want, refs := range map[string][]string{
 		"":                                  nil,
 		"replicasets.apps/d-1@7, pods/p@9":  {"replicasets.apps/d-1@7", "pods/p@9"},
 		"no object of replicasets.apps yet": {"no replicasets.apps, no replicasets.apps"},
 		"pods/p@9, no object of deployments.apps yet": {"pods/p@9, no deployments.apps", "pods/p@9"},
 	} {
-		if got := seenIn(refs...); got != want {
+		if got := formatObjectRefs(refs...); got != want {
 			t.Errorf("%q: got %q, want %q", refs, got, want)
 		}
 	}
 }
 
-func TestEveryFormatForReadersSaysWhatWasChanged(t *testing.T) {
+func TestReadableFormatsShowChangedParams(t *testing.T) {
 	r := passing(t)
 	r.Changed = []string{"replicas=7", "maxSurge=30%"}
 	for name, render := range map[string]func(*bytes.Buffer) error{
-		"text":     func(b *bytes.Buffer) error { return Text(b, []Run{r}, TextOptions{}) },
-		"markdown": func(b *bytes.Buffer) error { return Markdown(b, []Run{r}) },
+		"text":     func(b *bytes.Buffer) error { return Text(b, []RunData{r}, TextOptions{}) },
+		"markdown": func(b *bytes.Buffer) error { return Markdown(b, []RunData{r}) },
 		"html":     func(b *bytes.Buffer) error { return HTML(b, r) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -117,7 +117,7 @@ func TestEveryFormatForReadersSaysWhatWasChanged(t *testing.T) {
 	}
 }
 
-func TestOfManyRunsTheUnremarkableHaveALine(t *testing.T) {
+func TestManyRunsAreSummarized(t *testing.T) {
 	count := func(o TextOptions) (blocks, fidelities int) {
 		var b bytes.Buffer
 		if err := Text(&b, many(t), o); err != nil {
@@ -163,7 +163,7 @@ func TestOutcomeOfSeveralRuns(t *testing.T) {
 			for _, o := range c.runs {
 				vs = append(vs, judge.Verdict{Outcome: o})
 			}
-			if got := Outcome(vs); got != c.want {
+			if got := WorstOutcome(vs); got != c.want {
 				t.Errorf("got %s, want %s", got, c.want)
 			}
 		})
@@ -174,7 +174,7 @@ func TestTextStaysInsideItsWidth(t *testing.T) {
 	for _, width := range []int{76, 80, 100, 140} {
 		for name, r := range variants(t) {
 			var b bytes.Buffer
-			if err := Text(&b, []Run{r}, TextOptions{Width: width}); err != nil {
+			if err := Text(&b, []RunData{r}, TextOptions{Width: width}); err != nil {
 				t.Fatal(err)
 			}
 			for line := range strings.Lines(b.String()) {
@@ -290,7 +290,7 @@ func readJUnit(t *testing.T, vs ...judge.Verdict) (out junitSuites) {
 	return out
 }
 
-func TestJUnitSaysBrokenOfAReportedGuard(t *testing.T) {
+func TestJUnitShowsBrokenReportOnlyGuard(t *testing.T) {
 	for _, c := range readJUnit(t, passing(t).Verdict).Suites[0].Cases {
 		if strings.HasPrefix(c.Name, "guard overload") {
 			if c.SystemOut == nil || !strings.HasPrefix(c.SystemOut.Text, "BROKEN (as predicted) (reported only)") {
@@ -408,7 +408,7 @@ func TestNiceTicks(t *testing.T) {
 
 func TestEndLabelsDoNotOverlap(t *testing.T) {
 	labels := []endLabel{{Y: 140}, {Y: 28}, {Y: 141}, {Y: 142}, {Y: 30}}
-	spread(labels)
+	separateLabels(labels)
 	for i := 1; i < len(labels); i++ {
 		if gap := labels[i].Y - labels[i-1].Y; gap < labelGap {
 			t.Errorf("labels %d and %d are %.1f apart", i-1, i, gap)
@@ -419,14 +419,14 @@ func TestEndLabelsDoNotOverlap(t *testing.T) {
 	}
 }
 
-func TestEveryFormatSaysThatSourcesWereEdited(t *testing.T) {
+func TestEveryFormatShowsSourceEdits(t *testing.T) {
 	r := passing(t)
 	r.Verdict.Components = append(r.Verdict.Components, recording.Component{Name: "istiod", Version: "../fork", Base: "1.28.0", Edits: []string{"push debounce 1s"}})
 	for name, render := range map[string]func(*bytes.Buffer) error{
-		"text":     func(b *bytes.Buffer) error { return Text(b, []Run{r}, TextOptions{}) },
+		"text":     func(b *bytes.Buffer) error { return Text(b, []RunData{r}, TextOptions{}) },
 		"json":     func(b *bytes.Buffer) error { return JSON(b, r.Verdict) },
 		"junit":    func(b *bytes.Buffer) error { return JUnit(b, []judge.Verdict{r.Verdict}) },
-		"markdown": func(b *bytes.Buffer) error { return Markdown(b, []Run{r}) },
+		"markdown": func(b *bytes.Buffer) error { return Markdown(b, []RunData{r}) },
 		"html":     func(b *bytes.Buffer) error { return HTML(b, r) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -444,11 +444,11 @@ func TestEveryFormatSaysThatSourcesWereEdited(t *testing.T) {
 }
 
 func TestEveryFormatRendersARunThatCannotBeRead(t *testing.T) {
-	v := judge.Unreadable(recording.Header{}, "the recording was cut: it has no trailer")
+	v := judge.UnreadableVerdict(recording.Header{}, "the recording was cut: it has no trailer")
 	var b bytes.Buffer
 	for name, err := range map[string]error{
-		"text": Text(&b, []Run{{Verdict: v}}, TextOptions{}), "json": JSON(&b, v), "junit": JUnit(&b, []judge.Verdict{v}),
-		"markdown": Markdown(&b, []Run{{Verdict: v}}), "html": HTML(&b, Run{Verdict: v}),
+		"text": Text(&b, []RunData{{Verdict: v}}, TextOptions{}), "json": JSON(&b, v), "junit": JUnit(&b, []judge.Verdict{v}),
+		"markdown": Markdown(&b, []RunData{{Verdict: v}}), "html": HTML(&b, RunData{Verdict: v}),
 	} {
 		if err != nil {
 			t.Errorf("%s: %v", name, err)

@@ -72,19 +72,19 @@ type (
 func SARIF(w io.Writer, r *findings.Report) error {
 	driver := sarifDriver{Name: "reckon", Rules: []sarifRule{}}
 	results := []sarifResult{}
-	for _, a := range findings.Alerts(r.Findings) {
-		rule := slices.IndexFunc(driver.Rules, func(r sarifRule) bool { return r.ID == a.Situation })
+	for _, a := range findings.GroupByLine(r.Findings) {
+		rule := slices.IndexFunc(driver.Rules, func(r sarifRule) bool { return r.ID == a.Rule })
 		if rule < 0 {
 			rule = len(driver.Rules)
-			driver.Rules = append(driver.Rules, sarifRule{a.Situation, sarifText{"Unsafe when " + a.Findings[0].When}})
+			driver.Rules = append(driver.Rules, sarifRule{a.Rule, sarifText{"Unsafe when " + a.Findings[0].When}})
 		}
 		level := "error"
-		if a.Situation == findings.Unchecked {
+		if a.Rule == findings.Unchecked {
 			level = "warning"
 		}
 		results = append(results, sarifResult{
-			RuleID: a.Situation, RuleIndex: rule, Level: level, Message: sarifText{visible(alerted(a))},
-			Locations:    []sarifLocation{{sarifPhysical{sarifArtifact{(&url.URL{Path: filepath.ToSlash(a.Decided.File)}).String()}, sarifRegion{a.Decided.Line}}}},
+			RuleID: a.Rule, RuleIndex: rule, Level: level, Message: sarifText{sanitize(alertMessage(a))},
+			Locations:    []sarifLocation{{sarifPhysical{sarifArtifact{(&url.URL{Path: filepath.ToSlash(a.FixLocation.File)}).String()}, sarifRegion{a.FixLocation.Line}}}},
 			Fingerprints: map[string]string{"reckon/v1": a.Fingerprint()},
 		})
 	}
@@ -98,7 +98,7 @@ func sarifInvocations(caveats []findings.Warning) []sarifInvocation {
 	}
 	out := sarifInvocation{Successful: true}
 	for _, c := range caveats {
-		out.Notifications = append(out.Notifications, sarifNotification{"warning", sarifText{visible(c.Text)}})
+		out.Notifications = append(out.Notifications, sarifNotification{"warning", sarifText{sanitize(c.Text)}})
 	}
 	return []sarifInvocation{out}
 }

@@ -10,7 +10,7 @@ import (
 
 // Summary holds the two headline results of a run: whether the controller behaved as predicted, and
 // whether that was safe. They are separate because a run can be "as predicted, unsafe".
-type Answers struct{ Predicted, Safe string }
+type Summary struct{ Predicted, Safe string }
 
 // Labels of a Summary, in addition to the outcomes invalid and inconclusive. Safe is "" if it is
 // unknown.
@@ -23,21 +23,21 @@ const (
 )
 
 // predictionLabels returns the values of Summary.Predicted, worst first.
-func severity() []string {
+func predictionLabels() []string {
 	return []string{unpredicted, string(judge.Invalid), stopped, string(judge.Undecided), predicted}
 }
 
 // Summarize derives Predicted from a run's claims and Safe from its guards. An invalid run has
 // no Safe. An inconclusive or stopped run can be unsafe but never safe. A guard that broke
 // although it was predicted safe counts as a wrong prediction.
-func AnswersOf(v judge.Verdict) Answers {
+func Summarize(v judge.Verdict) Summary {
 	claims, guards := tallyClaims(v), tallyGuards(v)
-	out := Answers{Predicted: predicted}
+	out := Summary{Predicted: predicted}
 	switch {
 	case v.Stopped:
 		out.Predicted = stopped
 	case v.Outcome == judge.Invalid:
-		return Answers{Predicted: string(judge.Invalid)}
+		return Summary{Predicted: string(judge.Invalid)}
 	case v.Outcome == judge.Undecided:
 		out.Predicted = string(judge.Undecided)
 	case claims.broken > 0, slices.ContainsFunc(v.Guards, brokeUnexpectedly), v.Outcome == judge.Fail && guards.broken == 0:
@@ -60,13 +60,13 @@ func brokeUnexpectedly(g judge.GuardResult) bool {
 }
 
 // String returns the labels in upper case: "AS PREDICTED, UNSAFE".
-func (a Answers) String() string { return strings.ToUpper(a.Plain()) }
+func (a Summary) String() string { return strings.ToUpper(a.Plain()) }
 
 // Plain returns the labels in lower case.
-func (a Answers) Plain() string { return strings.Join(a.words(), ", ") }
+func (a Summary) Plain() string { return strings.Join(a.words(), ", ") }
 
 // words returns the non-empty labels.
-func (a Answers) words() []string {
+func (a Summary) words() []string {
 	if a.Safe == "" {
 		return []string{a.Predicted}
 	}
@@ -74,13 +74,13 @@ func (a Answers) words() []string {
 }
 
 // combineSummaries returns the worst of each label. The result is safe only if all runs are.
-func together(of []Answers) Answers {
+func combineSummaries(of []Summary) Summary {
 	if len(of) == 0 {
-		return Answers{Predicted: string(judge.Undecided)}
+		return Summary{Predicted: string(judge.Undecided)}
 	}
 	out := of[0]
 	for _, a := range of[1:] {
-		if slices.Index(severity(), a.Predicted) < slices.Index(severity(), out.Predicted) {
+		if slices.Index(predictionLabels(), a.Predicted) < slices.Index(predictionLabels(), out.Predicted) {
 			out.Predicted = a.Predicted
 		}
 		if a.Safe == unsafe || out.Safe == safe {
@@ -90,39 +90,39 @@ func together(of []Answers) Answers {
 	return out
 }
 
-func answersOf(vs []judge.Verdict) []Answers {
-	out := make([]Answers, len(vs))
+func summarizeAll(vs []judge.Verdict) []Summary {
+	out := make([]Summary, len(vs))
 	for i, v := range vs {
-		out[i] = AnswersOf(v)
+		out[i] = Summarize(v)
 	}
 	return out
 }
 
 // Totals counts runs by result: "3 runs as predicted, 2 of them unsafe".
 func Totals(vs []judge.Verdict) string {
-	first, second := totals("run", answersOf(vs))
+	first, second := totals("run", summarizeAll(vs))
 	return first + second
 }
 
 // totals returns the prediction counts and the safety counts, to be printed in that order.
-func totals(noun string, of []Answers) (first, second string) {
+func totals(noun string, of []Summary) (first, second string) {
 	var parts []string
-	for _, word := range severity() {
-		if n := counted(of, func(a Answers) bool { return a.Predicted == word }); n > 0 {
+	for _, word := range predictionLabels() {
+		if n := countSummaries(of, func(a Summary) bool { return a.Predicted == word }); n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", n, word))
 		}
 	}
 	all := count(len(of), noun)
 	if len(parts) == 1 {
-		return all + " " + of[0].Predicted, safety(of, ", ", "them")
+		return all + " " + of[0].Predicted, safetyTotals(of, ", ", "them")
 	}
-	return all + ": " + strings.Join(parts, ", "), safety(of, "; ", fmt.Sprintf("the %d", len(of)))
+	return all + ": " + strings.Join(parts, ", "), safetyTotals(of, "; ", fmt.Sprintf("the %d", len(of)))
 }
 
 // safetyTotals formats the safety counts. If some runs are safe and the rest are unknown, it gives
 // both numbers, because the rest may be unsafe.
-func safety(of []Answers, lead, them string) string {
-	is := func(word string) int { return counted(of, func(a Answers) bool { return a.Safe == word }) }
+func safetyTotals(of []Summary, lead, them string) string {
+	is := func(word string) int { return countSummaries(of, func(a Summary) bool { return a.Safe == word }) }
 	switch bad, good := is(unsafe), is(safe); {
 	case len(of) == 0, bad+good == 0:
 		return ""
@@ -137,7 +137,7 @@ func safety(of []Answers, lead, them string) string {
 	}
 }
 
-func counted(of []Answers, is func(Answers) bool) (n int) {
+func countSummaries(of []Summary, is func(Summary) bool) (n int) {
 	for _, a := range of {
 		if is(a) {
 			n++

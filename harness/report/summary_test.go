@@ -19,7 +19,7 @@ func verdictOf(o judge.Outcome, claims, guards []judge.Status) judge.Verdict {
 	return v
 }
 
-func TestARunHasTwoAnswers(t *testing.T) {
+func TestSummarize(t *testing.T) {
 	type all = []judge.Status
 	const held, broken, unclear = judge.Held, judge.Broken, judge.Inconclusive
 	for name, c := range map[string]struct {
@@ -40,14 +40,14 @@ func TestARunHasTwoAnswers(t *testing.T) {
 		"invalid says nothing else":              {judge.Invalid, all{broken}, all{broken}, "INVALID"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := AnswersOf(verdictOf(c.outcome, c.claims, c.guards)).String(); got != c.want {
+			if got := Summarize(verdictOf(c.outcome, c.claims, c.guards)).String(); got != c.want {
 				t.Errorf("%s, want %s", got, c.want)
 			}
 		})
 	}
 }
 
-func TestAnswersOfStoppedAndMispredictedRuns(t *testing.T) {
+func TestSummarizeStoppedAndMispredictedRuns(t *testing.T) {
 	guard := func(status judge.Status, predicted, worst float64) []judge.GuardResult {
 		return []judge.GuardResult{{ID: "overload", Status: status, Limit: 1.5, Expected: &predicted, Worst: &worst}}
 	}
@@ -60,13 +60,13 @@ func TestAnswersOfStoppedAndMispredictedRuns(t *testing.T) {
 		"NOT AS PREDICTED, UNSAFE": {judge.Verdict{Outcome: judge.Pass, Guards: guard(judge.Broken, 1, 2)}, "although the model predicted it safe"},
 		"AS PREDICTED, UNSAFE":     {judge.Verdict{Outcome: judge.Pass, Guards: guard(judge.Broken, 2, 2)}, "what the model predicts is unsafe"},
 	} {
-		if got := AnswersOf(c.verdict).String(); got != want || !strings.Contains(story(c.verdict), c.story) {
-			t.Errorf("%s: %s, want %s: %s", got, story(c.verdict), want, c.story)
+		if got := Summarize(c.verdict).String(); got != want || !strings.Contains(runSentence(c.verdict), c.story) {
+			t.Errorf("%s: %s, want %s: %s", got, runSentence(c.verdict), want, c.story)
 		}
 	}
 }
 
-func TestTheLastLineCountsBothAnswers(t *testing.T) {
+func TestTotalsCountPredictionAndSafety(t *testing.T) {
 	run := func(o judge.Outcome, guards ...judge.Status) judge.Verdict {
 		return verdictOf(o, []judge.Status{judge.Held}, guards)
 	}
@@ -90,7 +90,7 @@ func TestTheLastLineCountsBothAnswers(t *testing.T) {
 	} {
 		t.Run(want, func(t *testing.T) {
 			var b strings.Builder
-			if err := LastLine(&b, c.of, c.missing, TextOptions{}); err != nil {
+			if err := PrintTotals(&b, c.of, c.missing, TextOptions{}); err != nil {
 				t.Fatal(err)
 			}
 			if got := strings.TrimSpace(b.String()); got != want {
@@ -101,9 +101,9 @@ func TestTheLastLineCountsBothAnswers(t *testing.T) {
 }
 
 // Prediction and safety must stay distinguishable, with or without colour.
-func TestEachAnswerHasAColorOfItsOwn(t *testing.T) {
+func TestSummaryLabelsHaveSeparateColors(t *testing.T) {
 	var b strings.Builder
-	if err := LastLine(&b, []judge.Verdict{verdictOf(judge.Pass, []judge.Status{judge.Held}, []judge.Status{judge.Broken})}, 0, TextOptions{Color: true}); err != nil {
+	if err := PrintTotals(&b, []judge.Verdict{verdictOf(judge.Pass, []judge.Status{judge.Held}, []judge.Status{judge.Broken})}, 0, TextOptions{Color: true}); err != nil {
 		t.Fatal(err)
 	}
 	if want := "\n\x1b[1;32m1 run as predicted\x1b[0m\x1b[1;31m, unsafe\x1b[0m\n"; b.String() != want {

@@ -24,12 +24,12 @@ type table struct {
 const (
 	columnGap = "  "
 	// minColumnWidth keeps the words in a wrapped column readable.
-	narrowest = 9
+	minColumnWidth = 9
 )
 
 func (t *table) add(cells ...string) {
 	for i := range cells {
-		cells[i] = visible(cells[i])
+		cells[i] = sanitize(cells[i])
 	}
 	t.rows = append(t.rows, cells)
 }
@@ -81,7 +81,7 @@ func (t *table) widths(columns []column, budget int) (out []int, fits bool) {
 	for ; total > budget; total-- {
 		widest := -1
 		for i, c := range columns {
-			if c.wrap && out[i] > narrowest && (widest < 0 || out[i] > out[widest]) {
+			if c.wrap && out[i] > minColumnWidth && (widest < 0 || out[i] > out[widest]) {
 				widest = i
 			}
 		}

@@ -22,26 +22,26 @@ type TextOptions struct {
 
 // MaxDetailedRuns is the maximum number of runs that are all printed in full. With more, each run
 // gets one line, and only those that need attention are printed in full.
-const Few = 4
+const MaxDetailedRuns = 4
 
 // Text writes the runs for a terminal. Colour only repeats information that is also in the text.
-func Text(w io.Writer, rs []Run, o TextOptions) error {
+func Text(w io.Writer, rs []RunData, o TextOptions) error {
 	if o.Width <= 0 {
 		o.Width = 100
 	}
-	t := &textWriter{w: w, o: o, many: len(rs) > Few}
+	t := &textWriter{w: w, o: o, many: len(rs) > MaxDetailedRuns}
 	if t.many {
 		t.summary(rs)
 	}
 	for i, r := range rs {
-		if t.many && !o.Verbose && !remarkable(r.Verdict) {
+		if t.many && !o.Verbose && !needsAttention(r.Verdict) {
 			continue
 		}
 		if i > 0 || t.many {
 			t.print("\n")
 		}
 		if t.many && !o.Verbose { // each call runs the model dozens of times
-			r.Turns = nil
+			r.DecisiveParams = nil
 		}
 		t.run(r)
 	}
@@ -56,7 +56,7 @@ func Text(w io.Writer, rs []Run, o TextOptions) error {
 
 // PrintTotals writes the final line, which sums up the runs. missing is the number of runs without
 // a verdict.
-func LastLine(w io.Writer, vs []judge.Verdict, missing int, o TextOptions) error {
+func PrintTotals(w io.Writer, vs []judge.Verdict, missing int, o TextOptions) error {
 	t := &textWriter{w: w, o: o}
 	if len(vs)+missing == 0 {
 		return nil
@@ -69,31 +69,33 @@ func LastLine(w io.Writer, vs []judge.Verdict, missing int, o TextOptions) error
 		if missing > 0 {
 			t.print("; ")
 		}
-		t.totals("run", answersOf(vs))
+		t.totals("run", summarizeAll(vs))
 	}
 	t.print("\n")
 	return t.err
 }
 
 // totals writes the prediction counts and the safety counts, each in its own colour.
-func (t *textWriter) totals(noun string, of []Answers) {
+func (t *textWriter) totals(noun string, of []Summary) {
 	first, second := totals(noun, of)
-	all := together(of)
+	all := combineSummaries(of)
 	t.print("%s%s", t.colored(strings.ToUpper(all.Predicted), first), t.colored(strings.ToUpper(all.Safe), second))
 }
 
 // needsAttention reports whether the run did not pass or has a broken guard.
-func remarkable(v judge.Verdict) bool { return v.Outcome != judge.Pass || tallyGuards(v).broken > 0 }
+func needsAttention(v judge.Verdict) bool {
+	return v.Outcome != judge.Pass || tallyGuards(v).broken > 0
+}
 
 // summary writes one line per run.
-func (t *textWriter) summary(rs []Run) {
-	repeated := slices.ContainsFunc(rs, func(r Run) bool { return r.Verdict.Repetition > 1 })
+func (t *textWriter) summary(rs []RunData) {
+	repeated := slices.ContainsFunc(rs, func(r RunData) bool { return r.Verdict.Repetition > 1 })
 	tab := &table{columns: []column{{"OUTCOME", false}, {"SAFETY", false}, {"CELL", true}, {"FINDING", true}}}
 	if repeated {
 		tab.columns = slices.Insert(tab.columns, 3, column{"REPETITION", false})
 	}
 	for _, r := range rs {
-		a := AnswersOf(r.Verdict)
+		a := Summarize(r.Verdict)
 		row := []string{strings.ToUpper(a.Predicted), strings.ToUpper(cmp.Or(a.Safe, "-")), r.Verdict.Cell, headline(r.Verdict)}
 		if repeated {
 			row = slices.Insert(row, 3, strconv.Itoa(r.Verdict.Repetition))
@@ -124,7 +126,7 @@ func (t *textWriter) print(format string, args ...any) {
 // paragraph writes wrapped text with a hanging indent.
 func (t *textWriter) paragraph(lead, text string) {
 	pad := strings.Repeat(" ", len([]rune(lead)))
-	for i, line := range wrap(visible(text), t.o.Width-len(pad)) {
+	for i, line := range wrap(sanitize(text), t.o.Width-len(pad)) {
 		if i > 0 {
 			lead = pad
 		}
@@ -172,7 +174,7 @@ func (t *textWriter) colored(result, text string) string {
 }
 
 // printSummary writes both labels in their colours and returns their width.
-func (t *textWriter) answers(a Answers) int {
+func (t *textWriter) printSummary(a Summary) int {
 	for i, word := range a.words() {
 		if i > 0 {
 			t.print(", ")
@@ -182,10 +184,10 @@ func (t *textWriter) answers(a Answers) int {
 	return utf8.RuneCountInString(a.Plain())
 }
 
-func (t *textWriter) run(r Run) {
+func (t *textWriter) run(r RunData) {
 	v := r.Verdict
-	t.headline(AnswersOf(v), v.Scenario+" · "+runName(v))
-	t.paragraph(indent, story(v))
+	t.headline(Summarize(v), v.Scenario+" · "+runName(v))
+	t.paragraph(indent, runSentence(v))
 	if len(v.Components) > 0 {
 		t.paragraph(indent+"versions  ", strings.Join(versions(v), ", "))
 	}
@@ -214,9 +216,9 @@ func (t *textWriter) run(r Run) {
 }
 
 // headline writes the summary labels and a title.
-func (t *textWriter) headline(a Answers, of string) {
-	lead := t.answers(a) + len(columnGap)
-	for i, line := range wrap(visible(of), t.o.Width-lead) {
+func (t *textWriter) headline(a Summary, of string) {
+	lead := t.printSummary(a) + len(columnGap)
+	for i, line := range wrap(sanitize(of), t.o.Width-lead) {
 		if i > 0 {
 			t.print("%s%s\n", strings.Repeat(" ", lead), line)
 			continue
@@ -236,7 +238,7 @@ func (t *textWriter) claims(v judge.Verdict) {
 	t.table(tab)
 }
 
-func (t *textWriter) guards(r Run) {
+func (t *textWriter) guards(r RunData) {
 	v := r.Verdict
 	if len(v.Guards) == 0 {
 		return
@@ -249,30 +251,30 @@ func (t *textWriter) guards(r Run) {
 	meanings := r.meanings()
 	for _, g := range v.Guards {
 		for _, m := range meanings[g.ID] {
-			t.paragraph(indent+visible(g.ID)+": ", m)
+			t.paragraph(indent+sanitize(g.ID)+": ", m)
 		}
 	}
 }
 
 // maxUnwrappedCell is the width, in runes, up to which a column is never wrapped.
-const keptWhole = 14
+const maxUnwrappedCell = 14
 
 // traffic writes the weight disagreements and the traffic statistics.
 func (t *textWriter) traffic(v judge.Verdict) {
 	tables := measureTables(v)
 	if len(v.Disagreements) > 0 {
-		tables = slices.Insert(tables, 0, threeWay(v))
+		tables = slices.Insert(tables, 0, disagreementTable(v))
 	}
 	for _, data := range tables {
 		tab := &table{}
 		for i, head := range data.Head {
-			long := slices.ContainsFunc(data.Rows, func(row []string) bool { return utf8.RuneCountInString(row[i]) > keptWhole })
-			tab.columns = append(tab.columns, column{visible(strings.ToUpper(head)), long})
+			long := slices.ContainsFunc(data.Rows, func(row []string) bool { return utf8.RuneCountInString(row[i]) > maxUnwrappedCell })
+			tab.columns = append(tab.columns, column{sanitize(strings.ToUpper(head)), long})
 		}
 		for _, row := range data.Rows {
 			tab.add(slices.Clone(row)...)
 		}
-		t.print("\n%s%s\n", indent, visible(data.Title))
+		t.print("\n%s%s\n", indent, sanitize(data.Title))
 		t.paintedTable(tab, indent)
 	}
 }
@@ -296,27 +298,27 @@ func (t *textWriter) evidence(v judge.Verdict) {
 			continue
 		}
 		t.print("\n")
-		t.paragraph(indent+"claim "+visible(c.ID)+": ", c.Sentence)
-		t.facts(c.Why, c.AtSec, c.Objects, c.Basis, c.Samples)
+		t.paragraph(indent+"claim "+sanitize(c.ID)+": ", c.Sentence)
+		t.evidenceFields(c.Why, c.AtSec, c.Objects, c.Basis, c.Samples)
 	}
 	for _, g := range v.Guards {
 		if g.Status == judge.Held {
 			continue
 		}
 		t.print("\n")
-		t.paragraph(indent+"guard "+visible(g.ID)+": ", g.Sentence)
-		t.facts(g.Why, g.AtSec, g.Objects, g.Basis, g.Samples)
+		t.paragraph(indent+"guard "+sanitize(g.ID)+": ", g.Sentence)
+		t.evidenceFields(g.Why, g.AtSec, g.Objects, g.Basis, g.Samples)
 	}
 }
 
-func (t *textWriter) facts(why string, at *float64, objects, basis []string, samples int) {
+func (t *textWriter) evidenceFields(why string, at *float64, objects, basis []string, samples int) {
 	const lead = indent + indent
 	t.paragraph(lead+"why       ", why)
 	if at != nil {
 		t.print("%sat        %s of the recording, %s\n", lead, secs(*at), count(samples, "sample"))
 	}
 	if len(objects) > 0 {
-		t.paragraph(lead+"seen in   ", seenIn(objects...))
+		t.paragraph(lead+"seen in   ", formatObjectRefs(objects...))
 	}
 	for _, b := range basis {
 		t.paragraph(lead+"basis     ", b)

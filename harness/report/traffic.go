@@ -44,7 +44,7 @@ func periodTable(m judge.MeasureResult) judge.Table {
 	}
 	t.Head = append(t.Head, "p50 / p90 / p99 / max, ms")
 	for _, p := range m.Periods {
-		row := []string{withNote(p.Name, p.Note), secs(p.Seconds), grouped(p.Due), grouped(p.Answered), failures(p)}
+		row := []string{withNote(p.Name, p.Note), secs(p.Seconds), grouped(p.Due), grouped(p.Served), failures(p)}
 		for _, version := range versions {
 			row = append(row, shareOf(p, version))
 		}
@@ -92,14 +92,14 @@ func causes(counts []series.CauseCount) string {
 func shareOf(p judge.PeriodResult, version string) string {
 	for _, v := range p.Versions {
 		if v.Version == version {
-			return estimate(&v.Estimate)
+			return estimate(&v.ShareEstimate)
 		}
 	}
 	return "-"
 }
 
 // estimate formats a share with its confidence interval: "20.1 % (18.9 to 21.3)".
-func estimate(e *judge.Estimate) string {
+func estimate(e *judge.ShareEstimate) string {
 	if e == nil || e.N == 0 {
 		return "-"
 	}
@@ -147,11 +147,11 @@ func delayTable(m judge.MeasureResult) judge.Table {
 	return t
 }
 
-const threeWayTitle = "Three-way check: status, VirtualService, istiod, answers"
+const disagreementTitle = "Three-way check: status, VirtualService, istiod, answers"
 
 // disagreementTable lists the periods in which weights and responses did not match.
-func threeWay(v judge.Verdict) judge.Table {
-	t := judge.Table{Title: threeWayTitle, Head: []string{"from", "for", "status", "VirtualService", "istiod", "answered", "cause"}}
+func disagreementTable(v judge.Verdict) judge.Table {
+	t := judge.Table{Title: disagreementTitle, Head: []string{"from", "for", "status", "VirtualService", "istiod", "answered", "cause"}}
 	for _, d := range v.Disagreements {
 		t.Rows = append(t.Rows, disagreementRow(d))
 	}
@@ -166,14 +166,14 @@ func disagreementRow(d judge.Disagreement) []string {
 	if !d.Explained {
 		cause = strings.ToUpper(cause)
 	}
-	return []string{secs(d.FromSec), lasted, weight(d.Status), weight(d.Stored), delivered(d), estimate(d.Answered), cause}
+	return []string{secs(d.FromSec), lasted, weight(d.Status), weight(d.Stored), delivered(d), estimate(d.Served), cause}
 }
 
 // delivered formats the delivered weight, and adds the intended share if it differs.
 func delivered(d judge.Disagreement) string {
 	text := weight(d.Delivered)
-	if d.Meant != nil && (d.Delivered == nil || *d.Meant != *d.Delivered) {
-		text += " (meant: " + weight(d.Meant) + ")"
+	if d.Intended != nil && (d.Delivered == nil || *d.Intended != *d.Delivered) {
+		text += " (meant: " + weight(d.Intended) + ")"
 	}
 	return text
 }

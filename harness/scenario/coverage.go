@@ -50,7 +50,7 @@ func (s VersionSet) Notes() []string {
 	var out []string
 	for _, component := range slices.Sorted(maps.Keys(s)) {
 		for _, version := range s[component] {
-			for _, note := range []string{unreadNote(component, version), UnconfirmedNote(component, version)} {
+			for _, note := range []string{uncomparedNote(component, version), UnconfirmedNote(component, version)} {
 				if note != "" && !slices.Contains(out, note) {
 					out = append(out, note)
 				}
@@ -62,7 +62,7 @@ func (s VersionSet) Notes() []string {
 
 // uncomparedNote returns a note if the version's source was not compared with the component's
 // model. It returns "" otherwise, or if the component has no model.
-func unreadNote(component, version string) string {
+func uncomparedNote(component, version string) string {
 	name, nearest, read := component, "the nearest modelled release", true
 	switch component {
 	case ArgoRollouts:
@@ -70,12 +70,12 @@ func unreadNote(component, version string) string {
 		rules, read = rollouts.RulesFor(version)
 		name, nearest = "Argo Rollouts", "the nearest release line, "+string(rules.Group)
 	case Kubernetes:
-		_, read = k8sversion.Find(version)
+		_, read = k8sversion.FindGroup(version)
 		name = "Kubernetes"
 	case ControllerManager:
-		_, read = k8sversion.Find(version)
+		_, read = k8sversion.FindGroup(version)
 	case Istiod:
-		read, nearest = connmodel.IsRead(version), "the nearest modelled source, "+connmodel.Source
+		read, nearest = connmodel.IsReviewedVersion(version), "the nearest modelled source, "+connmodel.Source
 	}
 	if read {
 		return ""

@@ -24,7 +24,7 @@ type Param struct {
 
 // DescribeParams lists the parameters of a defaults struct in field order. It omits fields tagged
 // "derived", which a Loader fills in and users cannot set.
-func Describe(defaults any) []Param {
+func DescribeParams(defaults any) []Param {
 	var out []Param
 	value := reflect.Indirect(reflect.ValueOf(defaults))
 	for _, f := range fields(value.Type()) {
@@ -43,9 +43,9 @@ func Describe(defaults any) []Param {
 }
 
 // ParamNames lists the parameter names of a defaults struct.
-func Names(defaults any) []string {
+func ParamNames(defaults any) []string {
 	var out []string
-	for _, p := range Describe(defaults) {
+	for _, p := range DescribeParams(defaults) {
 		out = append(out, p.Name)
 	}
 	return out
@@ -53,12 +53,12 @@ func Names(defaults any) []string {
 
 // ChangedParams returns NAME=VALUE for each parameter that differs from its default, in field order
 // and in the syntax of drill files and --set.
-func Changed(defaults, params any) []string {
-	from := Describe(defaults)
+func ChangedParams(defaults, params any) []string {
+	from := DescribeParams(defaults)
 	var out []string
-	for i, p := range Describe(params) {
+	for i, p := range DescribeParams(params) {
 		if p.Default != from[i].Default {
-			out = append(out, p.Name+"="+bare(p.Default))
+			out = append(out, p.Name+"="+unquoteWord(p.Default))
 		}
 	}
 	return out
@@ -66,7 +66,7 @@ func Changed(defaults, params any) []string {
 
 // unquoteWord removes the quotes from a JSON string that is a single word. It returns other values
 // unchanged.
-func bare(value string) string {
+func unquoteWord(value string) string {
 	var text string
 	if json.Unmarshal([]byte(value), &text) != nil || text == "" || strings.ContainsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || r == '"' || r == '\\' }) {
 		return value
@@ -75,7 +75,7 @@ func bare(value string) string {
 }
 
 // WithParam returns a copy of params in which the named parameter is set to the JSON value.
-func With(params any, name string, value []byte) (any, error) {
+func WithParam(params any, name string, value []byte) (any, error) {
 	old := reflect.Indirect(reflect.ValueOf(params))
 	for _, f := range fields(old.Type()) {
 		if fieldName(f) != name {
@@ -83,14 +83,14 @@ func With(params any, name string, value []byte) (any, error) {
 		}
 		of := reflect.New(f.Type)
 		if err := json.Unmarshal(value, of.Interface()); err != nil {
-			return nil, Refuse(name, "%v", err)
+			return nil, NewFieldError(name, "%v", err)
 		}
 		out := reflect.New(old.Type())
 		out.Elem().Set(old)
 		out.Elem().FieldByIndex(f.Index).Set(of.Elem())
 		return out.Interface(), nil
 	}
-	return nil, Refuse(name, "there is no such parameter")
+	return nil, NewFieldError(name, "there is no such parameter")
 }
 
 // CheckBounds validates every field of params against its min, max and enum tags.
@@ -99,7 +99,7 @@ func CheckBounds(params any) error { return checkFields(params, true) }
 // CheckRecordedBounds is like CheckBounds but skips durations and rates, which may be out of bounds
 // in existing recordings. If a recorded duration is too short to prove anything, the claims report
 // that.
-func CheckRecorded(params any) error { return checkFields(params, false) }
+func CheckRecordedBounds(params any) error { return checkFields(params, false) }
 
 func checkFields(params any, all bool) error {
 	value := reflect.Indirect(reflect.ValueOf(params))
@@ -123,7 +123,7 @@ type FieldError struct {
 func (e *FieldError) Error() string { return e.Field + ": " + e.Msg }
 
 // NewFieldError returns a FieldError for field with a formatted message.
-func Refuse(field, format string, args ...any) error {
+func NewFieldError(field, format string, args ...any) error {
 	return &FieldError{Field: field, Msg: fmt.Sprintf(format, args...)}
 }
 
@@ -136,14 +136,14 @@ func checkField(f reflect.StructField, v reflect.Value) error {
 	if v.CanInt() || v.CanFloat() {
 		n := v.Convert(reflect.TypeFor[float64]()).Float()
 		if low, ok := limit(f, "min"); ok && n < float64(low) {
-			return Refuse(name, "%v is too %s, expected %s", v, small, bounds(f))
+			return NewFieldError(name, "%v is too %s, expected %s", v, small, bounds(f))
 		}
 		if high, ok := limit(f, "max"); ok && n > float64(high) {
-			return Refuse(name, "%v is too %s, expected %s", v, large, bounds(f))
+			return NewFieldError(name, "%v is too %s, expected %s", v, large, bounds(f))
 		}
 	}
 	if enum := f.Tag.Get("enum"); enum != "" && !slices.Contains(strings.Split(enum, ","), v.String()) {
-		return Refuse(name, "%q is unknown, expected %s%s", v.String(), bounds(f), suggest.Hint(v.String(), strings.Split(enum, ",")))
+		return NewFieldError(name, "%q is unknown, expected %s%s", v.String(), bounds(f), suggest.Hint(v.String(), strings.Split(enum, ",")))
 	}
 	return nil
 }
@@ -191,10 +191,10 @@ func bounds(f reflect.StructField) string {
 
 // ParamTypeNamer is implemented by parameter types with their own syntax. ParamType returns the
 // type name shown to users, such as "number or %".
-type Named interface{ ParamType() string }
+type ParamTypeNamer interface{ ParamType() string }
 
 func typeName(t reflect.Type) string {
-	if named, ok := reflect.Zero(t).Interface().(Named); ok {
+	if named, ok := reflect.Zero(t).Interface().(ParamTypeNamer); ok {
 		return named.ParamType()
 	}
 	switch {

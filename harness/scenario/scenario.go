@@ -36,7 +36,7 @@ func ControllerManagerVersion(versions map[string]string) string {
 
 // VersionedComponents lists the components whose version a drill can choose for s: the scenario's
 // components and the cluster's own, except those that s upgrades.
-func Versioned(s Scenario, on cluster.Capabilities) []string {
+func VersionedComponents(s Scenario, on cluster.Capabilities) []string {
 	out := slices.Clone(s.Components(on))
 	for _, name := range []string{Kubernetes, ControllerManager} {
 		if !slices.Contains(out, name) {
@@ -74,9 +74,9 @@ type Scenario interface {
 	Predict(in Input) (judge.Prediction, error)
 	// Script runs the scenario against a cluster. An error makes the run invalid. Misbehaviour of a
 	// component is not a script error: the judge reports it.
-	Script(ctx context.Context, params any, st *driver.Stage) error
+	Script(ctx context.Context, params any, st *driver.Driver) error
 	// ExpectedDuration returns how long the script takes if everything goes as predicted.
-	Expected(params any) time.Duration
+	ExpectedDuration(params any) time.Duration
 }
 
 // Input holds everything that a prediction depends on. All of it is stored in the recording's
@@ -85,25 +85,25 @@ type Input struct {
 	Params   any
 	Versions map[string]string
 	// Capabilities are those of the cluster that the scenario runs on.
-	On cluster.Capabilities
+	Capabilities cluster.Capabilities
 	// Guards maps guard ids to the limits that the drill sets. Each scenario defines its own ids.
 	Guards map[string]float64
 }
 
 // QuickPredictor is implemented by scenarios that are evaluated thousands of times. PredictQuickly
 // does the work of Check and Predict, but computes only claims and guards.
-type Quick interface {
-	Answer(in Input) (judge.Prediction, error)
+type QuickPredictor interface {
+	PredictQuickly(in Input) (judge.Prediction, error)
 }
 
 // Evaluate validates the parameters and returns a prediction, using QuickPredictor if s implements
 // it. Callers may rely only on the prediction's claims and guards.
-func Ask(s Scenario, in Input) (judge.Prediction, error) {
+func Evaluate(s Scenario, in Input) (judge.Prediction, error) {
 	if err := CheckBounds(in.Params); err != nil {
 		return judge.Prediction{}, err
 	}
-	if q, ok := s.(Quick); ok {
-		return q.Answer(in)
+	if q, ok := s.(QuickPredictor); ok {
+		return q.PredictQuickly(in)
 	}
 	if err := s.Check(in.Params, in.Versions); err != nil {
 		return judge.Prediction{}, err
@@ -112,16 +112,16 @@ func Ask(s Scenario, in Input) (judge.Prediction, error) {
 }
 
 // GuardProvider is implemented by scenarios that have guards.
-type GuardNames interface {
+type GuardProvider interface {
 	// Guards maps each guard id to a one-sentence description.
 	Guards() map[string]string
 }
 
 // PodCounter is implemented by scenarios whose parameters can require more pods than fit on real
 // nodes.
-type Sized interface {
+type PodCounter interface {
 	// MaxPods returns the maximum number of pods that exist at once during the script.
-	MostPods(params any) int
+	MaxPods(params any) int
 }
 
 // Exclusive is implemented by scenarios in which some runs need a dedicated cluster, because they
@@ -141,8 +141,8 @@ type Upgrader interface {
 
 // LeaderElector is implemented by an Upgrader whose releases may run at the same time and therefore
 // need leader election.
-type Elector interface {
-	Elects(params any) bool
+type LeaderElector interface {
+	UsesLeaderElection(params any) bool
 }
 
 // Loader is implemented by scenarios with parameters that name files.

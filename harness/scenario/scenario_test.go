@@ -30,7 +30,7 @@ type params struct {
 	hidden int
 }
 
-func good() *params {
+func validParams() *params {
 	return &params{common: common{Replicas: 20, Ramp: scenario.Duration(time.Second)}, Name: "a", Low: 1}
 }
 
@@ -47,15 +47,15 @@ func TestDescribe(t *testing.T) {
 		{Name: "ready", Type: "bool", Default: "false"},
 		{Name: "top", Type: "integer", Default: "0", Bounds: "at most 9"},
 	}
-	if got := scenario.Describe(good()); !reflect.DeepEqual(got, want) {
+	if got := scenario.DescribeParams(validParams()); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v", got)
 	}
-	if got := scenario.Names(good()); !reflect.DeepEqual(got, []string{"replicas", "ramp", "name", "list", "low", "high", "ready", "top"}) {
+	if got := scenario.ParamNames(validParams()); !reflect.DeepEqual(got, []string{"replicas", "ramp", "name", "list", "low", "high", "ready", "top"}) {
 		t.Errorf("names %q", got)
 	}
 }
 
-func TestChangedSaysWhatIsNotAtItsDefault(t *testing.T) {
+func TestChangedParams(t *testing.T) {
 	t.Parallel()
 	high := 3
 	for name, c := range map[string]struct {
@@ -73,9 +73,9 @@ func TestChangedSaysWhatIsNotAtItsDefault(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			p := good()
+			p := validParams()
 			c.change(p)
-			if got := scenario.Changed(good(), p); !reflect.DeepEqual(got, c.want) {
+			if got := scenario.ChangedParams(validParams(), p); !reflect.DeepEqual(got, c.want) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
@@ -102,7 +102,7 @@ func TestCheckBounds(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			p := good()
+			p := validParams()
 			c.change(p)
 			for _, arg := range []any{p, *p} {
 				err := scenario.CheckBounds(arg)
@@ -117,15 +117,15 @@ func TestCheckBounds(t *testing.T) {
 	}
 }
 
-func TestARecordingMayHaveDurationsThatNoRunGetsAnyMore(t *testing.T) {
+func TestRecordedBoundsIgnoreDurations(t *testing.T) {
 	t.Parallel()
-	p := good()
+	p := validParams()
 	p.Ramp = 0
-	if err := scenario.CheckRecorded(p); err != nil {
+	if err := scenario.CheckRecordedBounds(p); err != nil {
 		t.Error(err)
 	}
 	p.Replicas = 501
-	if scenario.CheckRecorded(p) == nil {
+	if scenario.CheckRecordedBounds(p) == nil {
 		t.Error("a size above the most is taken")
 	}
 }
@@ -228,7 +228,7 @@ func (leaky) Predict(in scenario.Input) (judge.Prediction, error) {
 	return judge.Prediction{Guards: []judge.Guard{{ID: "untold"}, {ID: "drops", Limit: 2, Expected: &drops}}}, nil
 }
 
-func TestTurnsAreWhatTheModelAnswersOtherwise(t *testing.T) {
+func TestFindDecisiveParams(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		params leaks
@@ -250,7 +250,7 @@ func TestTurnsAreWhatTheModelAnswersOtherwise(t *testing.T) {
 				t.Fatal(err)
 			}
 			var got []string
-			for _, turn := range scenario.Turns(leaky{}, in, now) {
+			for _, turn := range scenario.FindDecisiveParams(leaky{}, in, now) {
 				got = append(got, turn.String())
 			}
 			if !reflect.DeepEqual(got, c.want) {

@@ -15,26 +15,26 @@ import (
 // compared with the current prediction now. It changes one parameter at a time. It skips invalid
 // values, and values that turn more of the script's moves into no-ops, because skipping a move does
 // not make it safe.
-func Turns(s Scenario, in Input, now judge.Prediction) []judge.Turn {
+func FindDecisiveParams(s Scenario, in Input, now judge.Prediction) []judge.DecisiveParam {
 	tried := Variants(s.Defaults(), in.Params)
-	found := make([][]judge.Turn, len(tried))
+	found := make([][]judge.DecisiveParam, len(tried))
 	var all sync.WaitGroup
 	for i, v := range tried {
 		all.Go(func() {
 			with := in
 			with.Params = v.Params
-			if p, err := Ask(s, with); err == nil && p.InVain <= now.InVain {
-				found[i] = v.turns(now.Guards, p.Guards)
+			if p, err := Evaluate(s, with); err == nil && p.NoOpMoves <= now.NoOpMoves {
+				found[i] = v.flippedGuards(now.Guards, p.Guards)
 			}
 		})
 	}
 	all.Wait()
-	var out []judge.Turn
+	var out []judge.DecisiveParam
 	for _, g := range now.Guards {
-		said := map[string]bool{} // report one value per parameter
+		reported := map[string]bool{} // report one value per parameter
 		for _, t := range slices.Concat(found...) {
-			if t.Guard == g.ID && !said[t.Param] {
-				said[t.Param] = true
+			if t.Guard == g.ID && !reported[t.Param] {
+				reported[t.Param] = true
 				out = append(out, t)
 			}
 		}
@@ -44,18 +44,18 @@ func Turns(s Scenario, in Input, now judge.Prediction) []judge.Turn {
 
 // A Variant is a copy of Params in which the parameter Name was changed from OldValue to NewValue.
 type Variant struct {
-	Name, Now, Then string
-	Params          any
+	Name, OldValue, NewValue string
+	Params                   any
 }
 
 // IsValid reports whether s accepts the variant's parameters.
-func (v Variant) Accepted(s Scenario, versions map[string]string) bool {
+func (v Variant) IsValid(s Scenario, versions map[string]string) bool {
 	return CheckBounds(v.Params) == nil && s.Check(v.Params, versions) == nil
 }
 
 // flippedGuards returns the guards that are safe in only one of the two predictions.
-func (v Variant) turns(now, then []judge.Guard) []judge.Turn {
-	var out []judge.Turn
+func (v Variant) flippedGuards(now, then []judge.Guard) []judge.DecisiveParam {
+	var out []judge.DecisiveParam
 	for _, g := range now {
 		i := slices.IndexFunc(then, func(other judge.Guard) bool { return other.ID == g.ID })
 		if i < 0 || g.Expected == nil || then[i].Expected == nil {
@@ -63,7 +63,7 @@ func (v Variant) turns(now, then []judge.Guard) []judge.Turn {
 		}
 		worst := *then[i].Expected
 		if safe := worst <= then[i].Limit; safe != (*g.Expected <= g.Limit) {
-			out = append(out, judge.Turn{Guard: g.ID, Param: v.Name, Now: v.Now, Then: v.Then, Worst: worst, Safe: safe})
+			out = append(out, judge.DecisiveParam{Guard: g.ID, Param: v.Name, Current: v.OldValue, Alternative: v.NewValue, Worst: worst, Safe: safe})
 		}
 	}
 	return out
@@ -72,16 +72,16 @@ func (v Variant) turns(now, then []judge.Guard) []judge.Turn {
 // Variants returns copies of params that each differ in one parameter. It does not vary derived
 // fields, or fields tagged "asked", such as a script, which define what is being tested.
 func Variants(defaults, params any) []Variant {
-	value, usual := reflect.Indirect(reflect.ValueOf(params)), reflect.Indirect(reflect.ValueOf(defaults))
+	value, defaultValue := reflect.Indirect(reflect.ValueOf(params)), reflect.Indirect(reflect.ValueOf(defaults))
 	var out []Variant
 	for _, f := range fields(value.Type()) {
 		if f.Tag.Get("derived") != "" || f.Tag.Get("asked") != "" {
 			continue
 		}
 		now := value.FieldByIndex(f.Index)
-		seen := []string{written(now)}
-		for _, other := range others(f, now, usual.FieldByIndex(f.Index)) {
-			text := written(other)
+		seen := []string{formatValue(now)}
+		for _, other := range candidateValues(f, now, defaultValue.FieldByIndex(f.Index)) {
+			text := formatValue(other)
 			if slices.Contains(seen, text) {
 				continue
 			}
@@ -98,7 +98,7 @@ func Variants(defaults, params any) []Variant {
 // candidateValues returns the values to try for a field. For a list, these are the list without
 // each element. For other types, they are the default, the "unset" value, the opposite boolean,
 // every enum value, and the adjacent integers.
-func others(f reflect.StructField, now, usual reflect.Value) []reflect.Value {
+func candidateValues(f reflect.StructField, now, defaultValue reflect.Value) []reflect.Value {
 	var texts []string
 	unset := f.Tag.Get("unset")
 	switch {
@@ -111,9 +111,9 @@ func others(f reflect.StructField, now, usual reflect.Value) []reflect.Value {
 	case f.Type.Kind() == reflect.Int && fmt.Sprint(now.Int()) != unset:
 		texts = []string{unset, fmt.Sprint(now.Int() - 1), fmt.Sprint(now.Int() + 1)}
 	case f.Type.Kind() == reflect.Slice:
-		return shorter(now)
+		return withoutEachElement(now)
 	}
-	out := []reflect.Value{usual}
+	out := []reflect.Value{defaultValue}
 	for _, text := range texts {
 		if v := reflect.New(f.Type); json.Unmarshal([]byte(text), v.Interface()) == nil {
 			out = append(out, v.Elem())
@@ -123,7 +123,7 @@ func others(f reflect.StructField, now, usual reflect.Value) []reflect.Value {
 }
 
 // withoutEachElement returns copies of list with one element removed, starting with the last.
-func shorter(list reflect.Value) []reflect.Value {
+func withoutEachElement(list reflect.Value) []reflect.Value {
 	var out []reflect.Value
 	for i := list.Len() - 1; i >= 0; i-- {
 		less := reflect.MakeSlice(list.Type(), 0, list.Len())
@@ -134,12 +134,12 @@ func shorter(list reflect.Value) []reflect.Value {
 
 // NonDefaultSettings returns NAME=VALUE for each parameter that differs from its default, in the
 // shortest form that --set accepts.
-func Settings(defaults, params any) []string {
+func NonDefaultSettings(defaults, params any) []string {
 	from, value := reflect.Indirect(reflect.ValueOf(defaults)), reflect.Indirect(reflect.ValueOf(params))
 	var out []string
 	for _, f := range fields(value.Type()) {
-		now := written(value.FieldByIndex(f.Index))
-		if f.Tag.Get("derived") == "" && now != written(from.FieldByIndex(f.Index)) {
+		now := formatValue(value.FieldByIndex(f.Index))
+		if f.Tag.Get("derived") == "" && now != formatValue(from.FieldByIndex(f.Index)) {
 			out = append(out, fieldName(f)+"="+now)
 		}
 	}
@@ -147,7 +147,7 @@ func Settings(defaults, params any) []string {
 }
 
 // formatValue formats v for --set, using its String method if it has one.
-func written(v reflect.Value) string {
+func formatValue(v reflect.Value) string {
 	if short, ok := v.Interface().(fmt.Stringer); ok {
 		return short.String()
 	}
@@ -155,5 +155,5 @@ func written(v reflect.Value) string {
 	if err != nil {
 		return "?"
 	}
-	return bare(string(text))
+	return unquoteWord(string(text))
 }

@@ -30,12 +30,12 @@ func CheckRelease(field, version string) error {
 	if semver.IsValid(ModelVersion(version)) {
 		return nil
 	}
-	return Refuse(field, "%q is no version, expected one such as v1.9.2, or directory@v1.9.2", version)
+	return NewFieldError(field, "%q is no version, expected one such as v1.9.2, or directory@v1.9.2", version)
 }
 
 // RolloutsUpgradePath returns the value of Upgrader.Releases for an Argo Rollouts upgrade, or for a
 // restart if from equals to.
-func Succession(from, to string) map[string][]string {
+func RolloutsUpgradePath(from, to string) map[string][]string {
 	releases := []string{from}
 	if to != from {
 		releases = append(releases, to)

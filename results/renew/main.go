@@ -48,7 +48,7 @@ func renew(out io.Writer, from, baselines string) error {
 		}
 		_, name, _ := strings.Cut(filepath.Base(string(run)), "-"+h.Drill+"-")
 		committed := engine.RunDir(filepath.Join(baselines, h.Drill, name))
-		same, err := alike(committed, run)
+		same, err := sameResults(committed, run)
 		if err != nil {
 			return err
 		}
@@ -56,7 +56,7 @@ func renew(out io.Writer, from, baselines string) error {
 			continue
 		}
 		fmt.Fprintln(out, committed)
-		if err := take(committed, run); err != nil {
+		if err := storeRun(committed, run); err != nil {
 			return err
 		}
 	}
@@ -64,7 +64,7 @@ func renew(out io.Writer, from, baselines string) error {
 }
 
 // storeRun copies a run's recording and verdict.
-func take(to, from engine.RunDir) error {
+func storeRun(to, from engine.RunDir) error {
 	if err := os.MkdirAll(string(to), 0o755); err != nil {
 		return err
 	}
@@ -79,26 +79,26 @@ func take(to, from engine.RunDir) error {
 
 // sameResults reports whether two runs have the same cell and results. It is false if the committed
 // run does not exist.
-func alike(committed, run engine.RunDir) (bool, error) {
-	was, err := answerOf(committed)
+func sameResults(committed, run engine.RunDir) (bool, error) {
+	was, err := resultKey(committed)
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
 	if err != nil {
 		return false, err
 	}
-	is, err := answerOf(run)
+	is, err := resultKey(run)
 	return bytes.Equal(was, is), err
 }
 
 // resultKey encodes a run's cell, predictions and statuses. It omits measured values, which differ
 // in every run.
-func answerOf(run engine.RunDir) ([]byte, error) {
+func resultKey(run engine.RunDir) ([]byte, error) {
 	h, err := engine.ReadHeader(run)
 	if err != nil {
 		return nil, err
 	}
-	of, err := engine.Comparable(report.Run{Header: h}) // older recordings lack newer parameters
+	of, err := engine.ToComparable(report.RunData{Header: h}) // older recordings lack newer parameters
 	if err != nil {
 		return nil, err
 	}

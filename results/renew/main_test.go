@@ -59,7 +59,7 @@ func TestRenewTakesWhatAnswersOtherwise(t *testing.T) {
 
 func TestRenewIgnoresTheDefaultKubernetes(t *testing.T) {
 	t.Parallel()
-	answer, err := answerOf(engine.RunDir(filepath.Join(baselines, "rollback-controls", name)))
+	answer, err := resultKey(engine.RunDir(filepath.Join(baselines, "rollback-controls", name)))
 	if err != nil || bytes.Contains(answer, []byte(`"kubernetes"`)) || !bytes.Contains(answer, []byte(`"argo-rollouts"`)) {
 		t.Errorf("runs are compared by %s, %v", answer, err)
 	}

@@ -15,97 +15,97 @@ import (
 // GaugeData summarizes imported istiod connection gauges. The recording holds the samples:
 // series.ConnectionsToName per replica, and series.CoVName, MaxOverMeanName and ConnectedName
 // overall.
-type Fleet struct {
+type GaugeData struct {
 	// ConnectionAge and RequestLimit are istiod's settings, or 0 if the user did not specify them.
 	ConnectionAge scenario.Duration `json:"connectionAge"`
 	RequestLimit  float64           `json:"requestLimit"`
 	// SampleTimes are the times at which all replicas were sampled. Step is their usual spacing.
-	Readings []time.Duration `json:"readings" derived:"yes"`
-	Step     time.Duration   `json:"step" derived:"yes"`
+	SampleTimes []time.Duration `json:"readings" derived:"yes"`
+	Step        time.Duration   `json:"step" derived:"yes"`
 	// Replicas lists the replicas in order of appearance.
-	Replicas []Replica `json:"replicas" derived:"yes"`
+	Replicas []ReplicaSpan `json:"replicas" derived:"yes"`
 	// First, Peak and Last are the total connections at the first, highest and last sample.
 	First int `json:"first" derived:"yes"`
-	Most  int `json:"most" derived:"yes"`
+	Peak  int `json:"most" derived:"yes"`
 	Last  int `json:"last" derived:"yes"`
 	// FirstCoV is the CoV of the first sample, as a ratio. MaxOverMean is the peak of
 	// series.MaxOverMeanName.
-	FirstCoV float64 `json:"firstCoV" derived:"yes"`
-	Hottest  float64 `json:"hottest" derived:"yes"`
+	FirstCoV    float64 `json:"firstCoV" derived:"yes"`
+	MaxOverMean float64 `json:"hottest" derived:"yes"`
 	// Notes report series in the files that were left out or may not be pods.
 	Notes []string `json:"notes,omitempty" derived:"yes"`
 }
 
 // ReplicaSpan is one istiod process and the inclusive range of sample indexes in which it appears.
-type Replica struct {
+type ReplicaSpan struct {
 	Name string `json:"name"`
 	From int    `json:"from"`
 	To   int    `json:"to"`
 }
 
 // GaugesScenario evaluates imported istiod connection gauges.
-type Gauges struct{ past }
+type GaugesScenario struct{ baseScenario }
 
-func (Gauges) Name() string    { return "imported-gauges" }
-func (Gauges) Summary() string { return "connections of each istiod, as Prometheus read them" }
-func (Gauges) Defaults() any   { return &Fleet{} }
+func (GaugesScenario) Name() string    { return "imported-gauges" }
+func (GaugesScenario) Summary() string { return "connections of each istiod, as Prometheus read them" }
+func (GaugesScenario) Defaults() any   { return &GaugeData{} }
 
 // Predict returns the claims of the istiod connection scenarios that gauges can verify.
-func (Gauges) Predict(in scenario.Input) (judge.Prediction, error) {
-	f := in.Params.(*Fleet)
+func (GaugesScenario) Predict(in scenario.Input) (judge.Prediction, error) {
+	f := in.Params.(*GaugeData)
 	out := judge.Prediction{
-		Model: connections.Model, Definitions: f.definitions(),
-		Notes: []string{notAsked("lives, steady-spread, steady-rate, reconnects, outage, last-outage, all-back, guard "+connections.WithoutGuard,
+		Model: connections.ModelName, Definitions: f.definitions(),
+		Notes: []string{skippedNote("lives, steady-spread, steady-rate, reconnects, outage, last-outage, all-back, guard "+connections.NoControlPlaneGuard,
 			fmt.Sprintf("gauges every %s show neither single connections nor proxies that have none", f.Step))},
 		Chart: judge.Chart{Panels: []judge.Panel{
-			{Title: "Connections of each replica", Unit: "connections", Each: series.ConnectionsToName("")},
+			{Title: "Connections of each replica", Unit: "connections", SeriesPrefix: series.ConnectionsToName("")},
 			{Title: "Unevenness (CoV)", Unit: "%", Lines: []judge.Line{{Series: series.CoVName, Label: "observed"}}},
 		}},
 	}
-	ask := func(id, sentence string, rule connmodel.Rule, check judge.Check, why string) {
+	addClaim := func(id, sentence string, rule connmodel.Rule, check judge.Check, why string) {
 		if f.ConnectionAge == 0 {
 			why = "gauges do not tell keepaliveMaxServerConnectionAge: --connection-age does"
 		}
-		if law, _ := connmodel.LawOf(rule); why == "" {
+		if law, _ := connmodel.FormulaFor(rule); why == "" {
 			out.Claims = append(out.Claims, judge.Claim{ID: id, Sentence: sentence, Basis: []string{law.String()}, Check: check})
 		} else {
-			out.Notes = append(out.Notes, notAsked(id, why))
+			out.Notes = append(out.Notes, skippedNote(id, why))
 		}
 	}
-	ask("spread", "how uneven the connections are follows the model's course, whenever between two readings replicas came and went",
-		connmodel.RulePlateau, banded{"within the model's runs", f.course}, f.courseless())
-	ask("even-again", "once every connection has ended for its age since a replica came or went, they are as even as chance makes them",
-		connmodel.RuleHardEnd, banded{fmt.Sprintf("after %s", f.settles()), f.chance}, f.unsettled())
-	if f.Hottest > connections.UsualHottest {
-		id := connections.HottestGuard
-		out.Guards = []judge.Guard{{ID: id, Sentence: connections.Base{}.Guards()[id], Series: series.MaxMeanName, Limit: connections.UsualHottest}}
+	addClaim("spread", "how uneven the connections are follows the model's course, whenever between two readings replicas came and went",
+		connmodel.RulePlateau, covBandCheck{"within the model's runs", f.simulatedBounds}, f.spreadSkipReason())
+	addClaim("even-again", "once every connection has ended for its age since a replica came or went, they are as even as chance makes them",
+		connmodel.RuleHardEnd, covBandCheck{fmt.Sprintf("after %s", f.settleTime()), f.steadyStateBounds}, f.evenSkipReason())
+	if f.MaxOverMean > connections.DefaultHottestReplicaLimit {
+		id := connections.HottestReplicaGuard
+		out.Guards = []judge.Guard{{ID: id, Sentence: connections.BaseScenario{}.Guards()[id], Series: series.MaxOverMeanName, Limit: connections.DefaultHottestReplicaLimit}}
 	} else {
-		out.Notes = append(out.Notes, notAsked("guard "+connections.HottestGuard, fmt.Sprintf("%.2f at the readings, and a peak may lie between two", f.Hottest)))
+		out.Notes = append(out.Notes, skippedNote("guard "+connections.HottestReplicaGuard, fmt.Sprintf("%.2f at the readings, and a peak may lie between two", f.MaxOverMean)))
 	}
 	out.Notes = append(out.Notes, f.Notes...)
 	return out, nil
 }
 
-func (f *Fleet) definitions() []series.Definition {
+func (f *GaugeData) definitions() []series.Definition {
 	out := []series.Definition{
 		sampled(series.CoVName, "%", "standard deviation of the replicas' connections by their mean"),
-		sampled(series.MaxMeanName, "x", "connections of the fullest replica by the mean"),
+		sampled(series.MaxOverMeanName, "x", "connections of the fullest replica by the mean"),
 		sampled(series.ConnectedName, "connections", "connections of all replicas"),
 	}
 	for i, r := range f.Replicas {
-		if slices.IndexFunc(f.Replicas, func(other Replica) bool { return other.Name == r.Name }) == i {
+		if slices.IndexFunc(f.Replicas, func(other ReplicaSpan) bool { return other.Name == r.Name }) == i {
 			out = append(out, sampled(series.ConnectionsToName(r.Name), "connections", "connections of one replica"))
 		}
 	}
 	return out
 }
 
-func (f *Fleet) settings() connections.Fleet {
-	return connections.Fleet{ConnectionAge: f.ConnectionAge, RequestLimit: f.RequestLimit}
+func (f *GaugeData) settings() connections.MeshParams {
+	return connections.MeshParams{ConnectionAge: f.ConnectionAge, RequestLimit: f.RequestLimit}
 }
 
 // replicasAt returns the number of replicas in a sample.
-func (f *Fleet) there(reading int) int {
+func (f *GaugeData) replicasAt(reading int) int {
 	n := 0
 	for _, r := range f.Replicas {
 		if r.From <= reading && reading <= r.To {
@@ -117,53 +117,53 @@ func (f *Fleet) there(reading int) int {
 
 // changed reports whether replicas may have changed just before a sample. It is always true for the
 // first, whose history is unknown.
-func (f *Fleet) changed(reading int) bool {
-	return f.gapBefore(reading) || slices.ContainsFunc(f.Replicas, func(r Replica) bool { return r.From == reading || r.To == reading-1 })
+func (f *GaugeData) changed(reading int) bool {
+	return f.gapBefore(reading) || slices.ContainsFunc(f.Replicas, func(r ReplicaSpan) bool { return r.From == reading || r.To == reading-1 })
 }
 
 // gapBefore reports whether more data is missing before a sample than failed scrapes explain.
 // Prometheus bridges those for five minutes.
-func (f *Fleet) gapBefore(reading int) bool {
-	return reading > 0 && f.Readings[reading]-f.Readings[reading-1] > max(5*time.Minute, 3*f.Step)
+func (f *GaugeData) gapBefore(reading int) bool {
+	return reading > 0 && f.SampleTimes[reading]-f.SampleTimes[reading-1] > max(5*time.Minute, 3*f.Step)
 }
 
 // settleTime returns how long after a change all older connections have ended. It adds one scrape
 // interval because a replica is scraped shortly before it is Ready.
-func (f *Fleet) settles() time.Duration { return f.settings().Lifetime().Longest() + f.Step }
+func (f *GaugeData) settleTime() time.Duration { return f.settings().Lifetime().Longest() + f.Step }
 
 // settledSamples returns the indexes of the samples at least settleTime after the last change.
-func (f *Fleet) settled() []int {
+func (f *GaugeData) settledSamples() []int {
 	var out []int
 	var since time.Duration
-	for i, at := range f.Readings {
+	for i, at := range f.SampleTimes {
 		if f.changed(i) {
 			since = at
 		}
-		if at-since >= f.settles() && f.there(i) > 1 {
+		if at-since >= f.settleTime() && f.replicasAt(i) > 1 {
 			out = append(out, i)
 		}
 	}
 	return out
 }
 
-func (f *Fleet) unsettled() string {
-	if len(f.settled()) > 0 {
+func (f *GaugeData) evenSkipReason() string {
+	if len(f.settledSamples()) > 0 {
 		return ""
 	}
-	return fmt.Sprintf("replicas never stay the same for the %s that it takes", f.settles())
+	return fmt.Sprintf("replicas never stay the same for the %s that it takes", f.settleTime())
 }
 
 // spreadSkipReason returns why the samples cannot be simulated, or "" if they can.
-func (f *Fleet) courseless() string {
-	for i, at := range f.Readings {
+func (f *GaugeData) spreadSkipReason() string {
+	for i, at := range f.SampleTimes {
 		if f.gapBefore(i) {
-			return fmt.Sprintf("nothing was read from %s to %s, or clocks were changed", f.Readings[i-1], at)
+			return fmt.Sprintf("nothing was read from %s to %s, or clocks were changed", f.SampleTimes[i-1], at)
 		}
 	}
 	switch {
-	case 10*f.Most > 11*f.First || 10*f.Last < 9*f.First:
-		return fmt.Sprintf("proxies came or went: %d connections at first, %d at most, %d at last", f.First, f.Most, f.Last)
-	case f.FirstCoV > byChance(connmodel.Fleet{Connections: f.First, Replicas: f.there(0)}):
+	case 10*f.Peak > 11*f.First || 10*f.Last < 9*f.First:
+		return fmt.Sprintf("proxies came or went: %d connections at first, %d at most, %d at last", f.First, f.Peak, f.Last)
+	case f.FirstCoV > maxRandomCoV(connmodel.ProxyPool{Connections: f.First, Replicas: f.replicasAt(0)}):
 		return "the first reading is uneven already: export from before what happened"
 	}
 	return ""

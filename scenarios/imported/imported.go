@@ -14,20 +14,20 @@ import (
 )
 
 // SkippedPrefix starts each note about a claim that the imported data cannot verify.
-const NotAsked = "not asked: "
+const SkippedPrefix = "not asked: "
 
-func notAsked(what, why string) string { return NotAsked + what + " (" + why + ")" }
+func skippedNote(what, why string) string { return SkippedPrefix + what + " (" + why + ")" }
 
 // baseScenario is embedded by the imported scenarios, which can be evaluated but not run.
-type past struct{}
+type baseScenario struct{}
 
-var errPast = errors.New("what was imported cannot be played")
+var errNotRunnable = errors.New("what was imported cannot be played")
 
-func (past) Needs(any) cluster.Capabilities                   { return cluster.Existing.Offers }
-func (past) Components(cluster.Capabilities) []string         { return nil }
-func (past) Check(any, map[string]string) error               { return errPast }
-func (past) Script(context.Context, any, *driver.Stage) error { return errPast }
-func (past) Expected(any) time.Duration                       { return 0 }
+func (baseScenario) Needs(any) cluster.Capabilities                    { return cluster.Existing.Capabilities }
+func (baseScenario) Components(cluster.Capabilities) []string          { return nil }
+func (baseScenario) Check(any, map[string]string) error                { return errNotRunnable }
+func (baseScenario) Script(context.Context, any, *driver.Driver) error { return errNotRunnable }
+func (baseScenario) ExpectedDuration(any) time.Duration                { return 0 }
 
 // sampled defines a series from the samples of the same name.
 func sampled(name, unit, doc string) series.Definition {

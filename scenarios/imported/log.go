@@ -15,13 +15,13 @@ import (
 
 // Names of the series extracted from a controller log.
 const (
-	Weight    = "weight"
-	Available = "canary-available"
-	Overload  = runner.Overload
+	WeightSeries    = "weight"
+	AvailableSeries = "canary-available"
+	OverloadSeries  = runner.Overload
 )
 
 // RolloutUpdate is one revision of a Rollout, reconstructed from the controller's log.
-type Update struct {
+type RolloutUpdate struct {
 	Revision int `json:"revision" derived:"yes"`
 	// Weights lists the canary weights in the order logged.
 	Weights []int `json:"weights" derived:"yes"`
@@ -32,59 +32,59 @@ type Update struct {
 	Promoted string `json:"promoted,omitempty" derived:"yes"`
 	// HasLoadData is true if the log shows the canary pods' load until the promotion or the first
 	// overload.
-	Loads bool `json:"loads,omitempty" derived:"yes"`
+	HasLoadData bool `json:"loads,omitempty" derived:"yes"`
 	// Interference describes another event during the update that the log does not show in enough
 	// detail.
-	Disturbed string `json:"disturbed,omitempty" derived:"yes"`
+	Interference string `json:"disturbed,omitempty" derived:"yes"`
 	// Rollout holds the settings from the manifest, if the user provided one.
 	Rollout *rollout.Params `json:"rollout,omitempty" derived:"yes"`
 }
 
 // LogScenario evaluates a RolloutUpdate imported from a controller log.
-type Log struct{ past }
+type LogScenario struct{ baseScenario }
 
-func (Log) Name() string    { return "imported-log" }
-func (Log) Summary() string { return "an update of a Rollout, as its controller logged it" }
-func (Log) Defaults() any   { return &Update{} }
+func (LogScenario) Name() string    { return "imported-log" }
+func (LogScenario) Summary() string { return "an update of a Rollout, as its controller logged it" }
+func (LogScenario) Defaults() any   { return &RolloutUpdate{} }
 
 // Predict predicts the canary weights if the Rollout manifest and the controller version are known.
-func (Log) Predict(in scenario.Input) (judge.Prediction, error) {
-	u, version := in.Params.(*Update), in.Versions[scenario.ArgoRollouts]
+func (LogScenario) Predict(in scenario.Input) (judge.Prediction, error) {
+	u, version := in.Params.(*RolloutUpdate), in.Versions[scenario.ArgoRollouts]
 	out := judge.Prediction{
 		Model: "none",
-		Notes: []string{notAsked("sizes, selectors, the router's own weight, to-nobody, missing", "a log has the Rollout's status, and no other object")},
+		Notes: []string{skippedNote("sizes, selectors, the router's own weight, to-nobody, missing", "a log has the Rollout's status, and no other object")},
 		Definitions: []series.Definition{
-			sampled(Weight, "%", "canary weight in the Rollout's status"),
-			sampled(Available, "pods", "available pods beyond all those of other versions"),
-			sampled(Overload, "x", "load on each available canary pod, in units of its fair share"),
+			sampled(WeightSeries, "%", "canary weight in the Rollout's status"),
+			sampled(AvailableSeries, "pods", "available pods beyond all those of other versions"),
+			sampled(OverloadSeries, "x", "load on each available canary pod, in units of its fair share"),
 		},
 		Chart: judge.Chart{Panels: []judge.Panel{
-			{Title: "canary weight", Unit: "%", Lines: []judge.Line{{Series: Weight, Label: "status"}}},
-			{Title: "canary", Unit: "pods", Lines: []judge.Line{{Series: Available, Label: "available"}}},
+			{Title: "canary weight", Unit: "%", Lines: []judge.Line{{Series: WeightSeries, Label: "status"}}},
+			{Title: "canary", Unit: "pods", Lines: []judge.Line{{Series: AvailableSeries, Label: "available"}}},
 		}},
 	}
-	if why := u.unpredictable(version); why != "" {
-		out.Notes = append(out.Notes, notAsked("weights", why))
+	if why := u.skipReason(version); why != "" {
+		out.Notes = append(out.Notes, skippedNote("weights", why))
 	} else {
-		u.claim(&out, version)
+		u.addWeightsClaim(&out, version)
 	}
-	if u.Loads {
-		out.Guards = []judge.Guard{{ID: Overload, Sentence: "load on each available canary pod stays at or below the limit", Series: Overload, Limit: runner.OverloadLimit}}
+	if u.HasLoadData {
+		out.Guards = []judge.Guard{{ID: OverloadSeries, Sentence: "load on each available canary pod stays at or below the limit", Series: OverloadSeries, Limit: runner.OverloadLimit}}
 	} else {
-		out.Notes = append(out.Notes, notAsked("guard overload", "it takes weights up to the promotion, and no other version that grows meanwhile"))
+		out.Notes = append(out.Notes, skippedNote("guard overload", "it takes weights up to the promotion, and no other version that grows meanwhile"))
 	}
 	out.Notes = append(out.Notes, u.String())
 	return out, nil
 }
 
 // String summarizes the update in one line.
-func (u *Update) String() string {
+func (u *RolloutUpdate) String() string {
 	text := fmt.Sprintf("revision %d", u.Revision)
 	if u.InWindow {
 		text += ", a rollback inside the window"
 	}
 	if len(u.Weights) > 0 {
-		text += ": weights " + arrows(u.Weights)
+		text += ": weights " + formatWeights(u.Weights)
 	}
 	if u.Promoted == "" {
 		return text + "; not promoted"
@@ -92,17 +92,17 @@ func (u *Update) String() string {
 	return text + "; promoted: " + u.Promoted
 }
 
-func arrows(weights []int) string {
+func formatWeights(weights []int) string {
 	return strings.ReplaceAll(strings.Trim(fmt.Sprint(weights), "[]"), " ", " → ")
 }
 
 // skipReason returns why the weights cannot be predicted, or "" if they can.
-func (u *Update) unpredictable(version string) string {
+func (u *RolloutUpdate) skipReason(version string) string {
 	switch {
 	case len(u.Weights) < 2:
 		return "the log shows no weight that changes"
-	case u.Disturbed != "":
-		return u.Disturbed
+	case u.Interference != "":
+		return u.Interference
 	case u.Rollout == nil:
 		return "the steps are not in the log: --rollout FILE gives them"
 	case u.InWindow && u.Rollout.Model().WindowRevisions == 0:
@@ -113,48 +113,48 @@ func (u *Update) unpredictable(version string) string {
 	return ""
 }
 
-func (u *Update) claim(out *judge.Prediction, version string) {
+func (u *RolloutUpdate) addWeightsClaim(out *judge.Prediction, version string) {
 	rules, _ := rollouts.RulesFor(version)
 	out.Model = "rollouts " + string(rules.Group)
 	out.Claims = []judge.Claim{{
 		ID: "weights", Sentence: "the canary weight takes no other values than these, in this order; quick pods and commands may skip some",
 		Basis: []string{rules.Basis(rollouts.RuleBranchF1).String(), rules.Basis(rollouts.RuleBranchF2).String()},
-		Check: among(u.play(rules)),
+		Check: subsequenceCheck(u.simulate(rules)),
 	}}
 }
 
 // simulate returns the weights of the slowest possible update, in which pods become ready one at a
 // time.
-func (u *Update) play(rules rollouts.Rules) []int {
+func (u *RolloutUpdate) simulate(rules rollouts.Rules) []int {
 	spec := u.Rollout.Model()
 	spec.Replicas, spec.WindowRevisions = u.Replicas, 1
-	c := rollout.NewCourse(rules, spec)
+	c := rollout.NewSimulation(rules, spec)
 	do := func(word string) {
-		c.Take(rollout.Move{Word: word})
-		c.Outlast()
+		c.ApplyMove(rollout.ScriptMove{Keyword: word})
+		c.AdvanceAllTimers()
 	}
-	do(rollout.Update)
+	do(rollout.MoveUpdate)
 	if u.InWindow {
-		do(rollout.PromoteFull)
+		do(rollout.MovePromoteFull)
 		c.Machine().ResetTrace()
-		do(rollout.RollBack)
+		do(rollout.MoveRollBack)
 	}
 	for range spec.Steps {
 		if c.Machine().Status().Paused {
-			do(rollout.Promote)
+			do(rollout.MovePromote)
 		}
 	}
-	return c.Machine().Trace().Sequence(func(r rollouts.Row) int { return r.Noted })
+	return c.Machine().Trace().Sequence(func(r rollouts.Row) int { return r.StatusWeight })
 }
 
 // subsequenceCheck checks that the observed weights are a subsequence of the predicted ones.
-type among []int
+type subsequenceCheck []int
 
-func (a among) Predicted() string { return arrows(a) }
-func (a among) Series() []string  { return []string{Weight} }
+func (a subsequenceCheck) Predicted() string { return formatWeights(a) }
+func (a subsequenceCheck) Series() []string  { return []string{WeightSeries} }
 
-func (a among) Eval(set *series.Set) (judge.Finding, error) {
-	s, err := set.Get(Weight)
+func (a subsequenceCheck) Eval(set *series.Set) (judge.Finding, error) {
+	s, err := set.Get(WeightSeries)
 	if err != nil {
 		return judge.Finding{}, err
 	}
@@ -163,14 +163,14 @@ func (a among) Eval(set *series.Set) (judge.Finding, error) {
 		return judge.Finding{Status: judge.Inconclusive, Observed: "-", Why: "no weight was recorded"}, nil
 	}
 	f, rest := judge.Finding{Status: judge.Held, Samples: len(points)}, []int(a)
-	var seen []int
+	var observed []int
 	for _, p := range points {
-		seen = append(seen, int(p.Value.Num))
+		observed = append(observed, int(p.Value.Num))
 		i := slices.Index(rest, int(p.Value.Num))
 		if rest = rest[i+1:]; i < 0 && f.Status == judge.Held {
-			f.Status, f.At, f.Why = judge.Broken, &p.T, fmt.Sprintf("the model does not come to %s: is the manifest that of the time?", arrows(seen))
+			f.Status, f.At, f.Why = judge.Broken, &p.T, fmt.Sprintf("the model does not come to %s: is the manifest that of the time?", formatWeights(observed))
 		}
 	}
-	f.Observed = arrows(seen)
+	f.Observed = formatWeights(observed)
 	return f, nil
 }

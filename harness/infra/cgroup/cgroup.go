@@ -29,22 +29,22 @@ const advice = "run as root, or under `systemd-run --user --scope -p Delegate=ye
 type Stat struct {
 	// Periods counts the CFS periods in which the group was runnable. ThrottledPeriods counts those
 	// in which it was throttled.
-	Periods, Throttled int64
+	Periods, ThrottledPeriods int64
 	// Usage is the CPU time consumed. ThrottledTime is the time spent throttled, summed over CPUs.
-	Use, Lost time.Duration
+	Usage, ThrottledTime time.Duration
 }
 
 // Group is a cgroup created by Reckon.
 type Group struct {
-	of   hierarchies
-	dirs []string // one directory; with cgroup v1, possibly a second for cpuacct
+	hierarchies hierarchies
+	dirs        []string // one directory; with cgroup v1, possibly a second for cpuacct
 }
 
 // New creates a group for one process, with quota of CPU time per period. The group has the maximum
 // CPU weight, so that only its limit slows it down on a busy machine. New also removes groups whose
 // creator has exited.
 func New(name string, quota, period time.Duration) (*Group, error) {
-	of, err := find("/proc/self")
+	of, err := findHierarchies("/proc/self")
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w; %s", ErrUnsupported, err, advice)
 	}
@@ -52,7 +52,7 @@ func New(name string, quota, period time.Duration) (*Group, error) {
 	if err != nil {
 		return nil, err
 	}
-	g := &Group{of: of}
+	g := &Group{hierarchies: of}
 	if err := g.make(prefix(self)+name, quota, period); err != nil {
 		return nil, errors.Join(fmt.Errorf("%w: %w; %s", ErrUnsupported, err, advice), g.Remove())
 	}
@@ -61,21 +61,21 @@ func New(name string, quota, period time.Duration) (*Group, error) {
 
 // groupPrefix starts the name of every Reckon group. The creator's identity follows it, so that
 // groups left by a killed process can be recognized.
-const ours = "reckon-"
+const groupPrefix = "reckon-"
 
 func prefix(owner process.Identity) string {
-	return fmt.Sprintf("%s%d-%d-", ours, owner.PID, owner.Start)
+	return fmt.Sprintf("%s%d-%d-", groupPrefix, owner.PID, owner.Start)
 }
 
 func (g *Group) make(name string, quota, period time.Duration) error {
-	for _, parents := range g.of.parents {
+	for _, parents := range g.hierarchies.parents {
 		dir, err := makeIn(parents, name)
 		if err != nil {
 			return err
 		}
 		g.dirs = append(g.dirs, dir)
 	}
-	for _, s := range settings(g.of.version, quota, period) {
+	for _, s := range settings(g.hierarchies.version, quota, period) {
 		if err := write(g.dirs[0], s.file, s.value); err != nil {
 			return err
 		}
@@ -99,7 +99,7 @@ func settings(version int, quota, period time.Duration) []setting {
 func makeIn(parents []string, name string) (string, error) {
 	var errs []error
 	for _, parent := range parents {
-		sweep(parent)
+		removeOrphans(parent)
 		dir := filepath.Join(parent, name)
 		err := os.Mkdir(dir, 0o755)
 		if err == nil {
@@ -112,8 +112,8 @@ func makeIn(parents []string, name string) (string, error) {
 
 // removeOrphans removes groups whose creator has exited. The kernel refuses to remove groups that
 // are still in use.
-func sweep(parent string) {
-	left, err := filepath.Glob(filepath.Join(parent, ours+"*"))
+func removeOrphans(parent string) {
+	left, err := filepath.Glob(filepath.Join(parent, groupPrefix+"*"))
 	if err != nil {
 		return
 	}
@@ -126,7 +126,7 @@ func sweep(parent string) {
 
 // ownerOf parses the creator's identity from a group name.
 func ownerOf(name string) (process.Identity, bool) {
-	parts := strings.SplitN(strings.TrimPrefix(name, ours), "-", 3)
+	parts := strings.SplitN(strings.TrimPrefix(name, groupPrefix), "-", 3)
 	if len(parts) != 3 {
 		return process.Identity{}, false
 	}
@@ -142,7 +142,7 @@ func ownerOf(name string) (process.Identity, bool) {
 // Start starts a child process in the group. start must fork the child with the given attributes on
 // the calling thread, which must be locked.
 func (g *Group) Start(attributes *syscall.SysProcAttr, start func() error) error {
-	if g.of.version == 2 {
+	if g.hierarchies.version == 2 {
 		dir, err := os.Open(g.dirs[0])
 		if err != nil {
 			return err
@@ -162,7 +162,7 @@ func (g *Group) Start(attributes *syscall.SysProcAttr, start func() error) error
 // leave moves the calling thread back to its original cgroups.
 func (g *Group) leave() error {
 	var errs []error
-	for _, own := range g.of.own {
+	for _, own := range g.hierarchies.own {
 		errs = append(errs, write(own, "tasks", "0"))
 	}
 	return errors.Join(errs...)
@@ -174,8 +174,8 @@ func (g *Group) Stat() (Stat, error) {
 	if err != nil {
 		return Stat{}, err
 	}
-	s, err := parseStat(string(raw), g.of.version)
-	if err != nil || g.of.version == 2 {
+	s, err := parseStat(string(raw), g.hierarchies.version)
+	if err != nil || g.hierarchies.version == 2 {
 		return s, err
 	}
 	raw, err = os.ReadFile(filepath.Join(g.dirs[len(g.dirs)-1], "cpuacct.usage"))
@@ -183,7 +183,7 @@ func (g *Group) Stat() (Stat, error) {
 		return Stat{}, err
 	}
 	ns, err := strconv.ParseInt(strings.TrimSpace(string(raw)), 10, 64)
-	s.Use = time.Duration(ns)
+	s.Usage = time.Duration(ns)
 	return s, err
 }
 
@@ -202,9 +202,9 @@ func parseStat(text string, version int) (Stat, error) {
 	if _, ok := values["nr_periods"]; !ok {
 		return Stat{}, errors.New("cpu.stat has no nr_periods: the kernel limits nothing")
 	}
-	s := Stat{Periods: values["nr_periods"], Throttled: values["nr_throttled"], Lost: time.Duration(values["throttled_time"])}
+	s := Stat{Periods: values["nr_periods"], ThrottledPeriods: values["nr_throttled"], ThrottledTime: time.Duration(values["throttled_time"])}
 	if version == 2 {
-		s.Lost, s.Use = time.Duration(values["throttled_usec"])*time.Microsecond, time.Duration(values["usage_usec"])*time.Microsecond
+		s.ThrottledTime, s.Usage = time.Duration(values["throttled_usec"])*time.Microsecond, time.Duration(values["usage_usec"])*time.Microsecond
 	}
 	return s, nil
 }

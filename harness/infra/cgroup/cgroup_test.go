@@ -18,15 +18,15 @@ import (
 	"reckon.dev/reckon/harness/util/testutil/await"
 )
 
-func TestCountsAreReadInBothVersions(t *testing.T) {
+func TestParseStat(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		text    string
 		version int
 		want    Stat
 	}{
-		"version 1": {"nr_periods 17\nnr_throttled 5\nthrottled_time 123456789\nnr_bursts 0\nburst_time 0\n", 1, Stat{Periods: 17, Throttled: 5, Lost: 123456789}},
-		"version 2": {"usage_usec 2500000\nuser_usec 1\nsystem_usec 2\nnr_periods 17\nnr_throttled 5\nthrottled_usec 1200\n", 2, Stat{Periods: 17, Throttled: 5, Lost: 1200 * time.Microsecond, Use: 2500 * time.Millisecond}},
+		"version 1": {"nr_periods 17\nnr_throttled 5\nthrottled_time 123456789\nnr_bursts 0\nburst_time 0\n", 1, Stat{Periods: 17, ThrottledPeriods: 5, ThrottledTime: 123456789}},
+		"version 2": {"usage_usec 2500000\nuser_usec 1\nsystem_usec 2\nnr_periods 17\nnr_throttled 5\nthrottled_usec 1200\n", 2, Stat{Periods: 17, ThrottledPeriods: 5, ThrottledTime: 1200 * time.Microsecond, Usage: 2500 * time.Millisecond}},
 	} {
 		if got, err := parseStat(c.text, c.version); err != nil || got != c.want {
 			t.Errorf("%s: %+v, %v", name, got, err)
@@ -39,7 +39,7 @@ func TestCountsAreReadInBothVersions(t *testing.T) {
 	}
 }
 
-func TestALimitIsWrittenInBothVersions(t *testing.T) {
+func TestLimitSettings(t *testing.T) {
 	t.Parallel()
 	for version, want := range map[int]string{
 		1: "[{cpu.cfs_period_us 100000} {cpu.cfs_quota_us 60000} {cpu.shares 262144}]",
@@ -51,7 +51,7 @@ func TestALimitIsWrittenInBothVersions(t *testing.T) {
 	}
 }
 
-func TestAGroupTellsWhoMadeIt(t *testing.T) {
+func TestGroupNameIdentifiesOwner(t *testing.T) {
 	t.Parallel()
 	self, err := process.Self()
 	if err != nil {
@@ -92,7 +92,7 @@ func TestALimitIsEnforced(t *testing.T) {
 		t.Fatal(errors.Join(err, g.Remove()))
 	}
 	own, err := os.ReadFile("/proc/thread-self/cgroup")
-	if err != nil || strings.Contains(string(own), ours) {
+	if err != nil || strings.Contains(string(own), groupPrefix) {
 		t.Errorf("this thread is in %s (%v)", own, err)
 	}
 	var s Stat
@@ -100,11 +100,11 @@ func TestALimitIsEnforced(t *testing.T) {
 		if s, err = g.Stat(); err != nil {
 			t.Error(err)
 		}
-		return err != nil || s.Throttled >= 3
+		return err != nil || s.ThrottledPeriods >= 3
 	})
 	_ = cmd.Process.Kill()
 	_ = cmd.Wait()
-	if s.Throttled < 3 || s.Periods < s.Throttled || s.Lost <= 0 || s.Use <= 0 {
+	if s.ThrottledPeriods < 3 || s.Periods < s.ThrottledPeriods || s.ThrottledTime <= 0 || s.Usage <= 0 {
 		t.Errorf("an endless loop with a tenth of a CPU: %+v", s)
 	}
 	abandoned := g.dirs
@@ -121,7 +121,7 @@ func TestALimitIsEnforced(t *testing.T) {
 	if err := os.Mkdir(left, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	sweep(filepath.Dir(abandoned[0]))
+	removeOrphans(filepath.Dir(abandoned[0]))
 	for _, dir := range append(abandoned, left) {
 		if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
 			t.Errorf("%s is left: %v", dir, err)

@@ -20,7 +20,7 @@ type hierarchies struct {
 }
 
 // findHierarchies reads the cgroup hierarchies from a process's directory in /proc.
-func find(proc string) (hierarchies, error) {
+func findHierarchies(proc string) (hierarchies, error) {
 	mounts, err := os.ReadFile(filepath.Join(proc, "mountinfo"))
 	if err != nil {
 		return hierarchies{}, err
@@ -29,15 +29,15 @@ func find(proc string) (hierarchies, error) {
 	if err != nil {
 		return hierarchies{}, err
 	}
-	return parse(string(mounts), string(groups), hasCPU)
+	return parseHierarchies(string(mounts), string(groups), hasCPU)
 }
 
 // parseHierarchies prefers cgroup v1 if it has the cpu controller, because v2 then cannot have it.
-func parse(mountinfo, groups string, hasCPU func(dir string) bool) (hierarchies, error) {
-	mounts := mountsOf(mountinfo)
+func parseHierarchies(mountinfo, groups string, hasCPU func(dir string) bool) (hierarchies, error) {
+	mounts := parseMounts(mountinfo)
 	out := hierarchies{version: 1}
 	for _, controller := range []string{"cpu", "cpuacct"} {
-		own, ok := ownOf(mounts, groups, controller)
+		own, ok := ownGroupDir(mounts, groups, controller)
 		if ok && !slices.Contains(out.own, own) {
 			out.own, out.parents = append(out.own, own), append(out.parents, []string{own})
 		}
@@ -48,7 +48,7 @@ func parse(mountinfo, groups string, hasCPU func(dir string) bool) (hierarchies,
 	if len(out.own) > 0 {
 		return out, nil
 	}
-	own, ok := ownOf(mounts, groups, "")
+	own, ok := ownGroupDir(mounts, groups, "")
 	if !ok {
 		return out, errors.New("no cgroups are mounted for this process")
 	}
@@ -57,7 +57,7 @@ func parse(mountinfo, groups string, hasCPU func(dir string) bool) (hierarchies,
 		if hasCPU(dir) {
 			parents = append(parents, dir)
 		}
-		if dir == rootOf(mounts) || dir == "/" {
+		if dir == v2MountPoint(mounts) || dir == "/" {
 			break
 		}
 	}
@@ -75,14 +75,14 @@ func hasCPU(dir string) bool {
 
 // mount is a mounted cgroup file system.
 type mount struct {
-	root, at    string
-	version     int
-	controllers []string
+	root, mountPoint string
+	version          int
+	controllers      []string
 }
 
 // parseMounts parses /proc/PID/mountinfo (proc_pid_mountinfo(5)). Fields 4 and 5 are the root and
 // the mount point. The file system type, source and options follow a hyphen.
-func mountsOf(mountinfo string) []mount {
+func parseMounts(mountinfo string) []mount {
 	var out []mount
 	for line := range strings.Lines(mountinfo) {
 		before, after, ok := strings.Cut(strings.TrimSpace(line), " - ")
@@ -90,7 +90,7 @@ func mountsOf(mountinfo string) []mount {
 		if !ok || len(fields) < 5 || len(kind) < 3 {
 			continue
 		}
-		m := mount{root: fields[3], at: fields[4]}
+		m := mount{root: fields[3], mountPoint: fields[4]}
 		switch kind[0] {
 		case "cgroup":
 			m.version, m.controllers = 1, strings.Split(kind[2], ",")
@@ -105,10 +105,10 @@ func mountsOf(mountinfo string) []mount {
 }
 
 // v2MountPoint returns where cgroup v2 is mounted, or "".
-func rootOf(mounts []mount) string {
+func v2MountPoint(mounts []mount) string {
 	for _, m := range mounts {
 		if m.version == 2 {
-			return m.at
+			return m.mountPoint
 		}
 	}
 	return ""
@@ -117,7 +117,7 @@ func rootOf(mounts []mount) string {
 // ownGroupDir returns the directory of the process's cgroup in a controller's hierarchy. An empty
 // controller selects cgroup v2. Lines of /proc/PID/cgroup have the form number:controllers:path
 // (cgroups(7)).
-func ownOf(mounts []mount, groups, controller string) (string, bool) {
+func ownGroupDir(mounts []mount, groups, controller string) (string, bool) {
 	for line := range strings.Lines(groups) {
 		parts := strings.SplitN(strings.TrimSpace(line), ":", 3)
 		if len(parts) != 3 || !slices.Contains(strings.Split(parts[1], ","), controller) {
@@ -128,7 +128,7 @@ func ownOf(mounts []mount, groups, controller string) (string, bool) {
 				continue
 			}
 			if below, ok := strings.CutPrefix(parts[2], strings.TrimSuffix(m.root, "/")); ok {
-				return filepath.Join(m.at, below), true
+				return filepath.Join(m.mountPoint, below), true
 			}
 		}
 	}

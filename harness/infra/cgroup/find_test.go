@@ -20,7 +20,7 @@ const (
 `
 )
 
-func TestWhereGroupsAreMade(t *testing.T) {
+func TestParseHierarchies(t *testing.T) {
 	t.Parallel()
 	delegated := func(dirs ...string) func(string) bool {
 		return func(dir string) bool { return strings.Contains(strings.Join(dirs, " ")+" ", dir+" ") }
@@ -38,14 +38,14 @@ func TestWhereGroupsAreMade(t *testing.T) {
 			hierarchies{2, [][]string{{"/sys/fs/cgroup/user.slice", "/sys/fs/cgroup"}}, []string{"/sys/fs/cgroup/user.slice/user-1.slice/run.scope"}}},
 		"version 2, this process in the root": {unified, "0::/\n", delegated("/sys/fs/cgroup"), hierarchies{2, [][]string{{"/sys/fs/cgroup"}}, []string{"/sys/fs/cgroup"}}},
 	} {
-		got, err := parse(c.mounts, c.groups, c.hasCPU)
+		got, err := parseHierarchies(c.mounts, c.groups, c.hasCPU)
 		if err != nil || !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: %+v (%v)", name, got, err)
 		}
 	}
 }
 
-func TestWhereNoneCanBeMade(t *testing.T) {
+func TestParseHierarchiesErrors(t *testing.T) {
 	t.Parallel()
 	none := func(string) bool { return false }
 	for name, c := range map[string]struct{ mounts, groups, want string }{
@@ -54,7 +54,7 @@ func TestWhereNoneCanBeMade(t *testing.T) {
 		"version 2 without the controller":   {unified, "0::/a/b\n", "neither /sys/fs/cgroup/a/b nor a cgroup above it"},
 		"a group outside of what is mounted": {inContainer, "4:cpu,cpuacct:/elsewhere\n", "no cgroups are mounted"},
 	} {
-		if got, err := parse(c.mounts, c.groups, none); err == nil || !strings.Contains(err.Error(), c.want) {
+		if got, err := parseHierarchies(c.mounts, c.groups, none); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
 	}

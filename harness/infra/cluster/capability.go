@@ -21,7 +21,7 @@ const (
 	ScriptedMesh Capability = "scripted-mesh"
 	// IstiodProcesses means that istiod's replicas are local processes. The scenario can send them
 	// any signal and decides when they are replaced.
-	Processes Capability = "processes"
+	IstiodProcesses Capability = "processes"
 	// StartupTime means that the time pods take to become Ready can be configured.
 	StartupTime Capability = "start-up-time"
 	// ScriptedReadiness means that the scenario sets pod readiness through the ReadinessGate
@@ -29,7 +29,7 @@ const (
 	ScriptedReadiness Capability = "scripted-readiness"
 	// ObserveOnly means that Reckon applies the drill's moves and otherwise only watches the
 	// cluster.
-	Observed Capability = "observed"
+	ObserveOnly Capability = "observed"
 )
 
 // Capabilities is a set of cluster features.

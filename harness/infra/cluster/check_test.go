@@ -6,7 +6,7 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 )
 
-func TestImagesOfNodes(t *testing.T) {
+func TestCheckNodeImage(t *testing.T) {
 	t.Parallel()
 	for want, ok := range map[string]bool{
 		"": true, "auto": true, "build": true, "kindest/node:v1.34.2": true, "localhost:5000/node": true,
@@ -19,7 +19,7 @@ func TestImagesOfNodes(t *testing.T) {
 	}
 }
 
-func TestNumbersOfWorkers(t *testing.T) {
+func TestCheckWorkers(t *testing.T) {
 	t.Parallel()
 	for n, ok := range map[int]bool{-1: false, 0: true, cluster.MaxWorkers: true, cluster.MaxWorkers + 1: false, 99: false} {
 		if err := cluster.CheckWorkers(n); (err == nil) != ok {

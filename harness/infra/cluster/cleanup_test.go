@@ -8,10 +8,10 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 )
 
-func TestWhatIsLeftIsNamedWithItsCauseAndItsRemedy(t *testing.T) {
+func TestCleanupError(t *testing.T) {
 	t.Parallel()
 	cause := errors.New("docker rm: no answer")
-	inner := &cluster.LeftError{What: "cluster c", Remedy: "reckon cluster down c", Err: cause}
+	inner := &cluster.CleanupError{Resources: "cluster c", Remedy: "reckon cluster down c", Err: cause}
 	for name, c := range map[string]struct {
 		err  error
 		want string
@@ -21,14 +21,14 @@ func TestWhatIsLeftIsNamedWithItsCauseAndItsRemedy(t *testing.T) {
 		"one among other errors is kept":    {errors.Join(errors.New("interrupted"), inner), "interrupted\n" + inner.Error()},
 		"without an error nothing is left ": {nil, ""},
 	} {
-		got := cluster.Left("cluster x", c.err)
+		got := cluster.WrapCleanupError("cluster x", c.err)
 		if c.want == "" {
-			if got != nil || cluster.LeftOf(got) != nil {
+			if got != nil || cluster.AsCleanupError(got) != nil {
 				t.Errorf("%s: %v", name, got)
 			}
 			continue
 		}
-		if got == nil || got.Error() != c.want || cluster.LeftOf(got) == nil || !errors.Is(got, cause) {
+		if got == nil || got.Error() != c.want || cluster.AsCleanupError(got) == nil || !errors.Is(got, cause) {
 			t.Errorf("%s\n got %v\nwant %s", name, got, c.want)
 		}
 	}

@@ -21,15 +21,15 @@ const (
 type Description struct {
 	Name string
 	// Capabilities lists the features of the provider's clusters.
-	Offers Capabilities
+	Capabilities Capabilities
 	// Fields lists the provider-specific fields of a drill's spec.cluster that this provider uses.
 	Fields []string
 	// Overhead is the approximate time to create and delete a cluster, including its components.
 	Overhead time.Duration
 	// PlanText describes what the provider creates. It is printed in a drill's plan.
-	Makes string
+	PlanText string
 	// ReleasesOnly is true if the whole control plane must come from one Kubernetes release.
-	Released bool
+	ReleasesOnly bool
 }
 
 // Provider-specific fields of a drill's spec.cluster.
@@ -41,19 +41,19 @@ const (
 
 var descriptions = []Description{
 	{
-		Name: Embedded, Offers: Capabilities{Mesh, ScriptedMesh, Processes, StartupTime, ScriptedReadiness},
+		Name: Embedded, Capabilities: Capabilities{Mesh, ScriptedMesh, IstiodProcesses, StartupTime, ScriptedReadiness},
 		Fields: []string{FieldNodes}, Overhead: 8 * time.Second,
-		Makes: "one embedded cluster (processes on loopback ports, one directory in the cache).",
+		PlanText: "one embedded cluster (processes on loopback ports, one directory in the cache).",
 	},
 	{
-		Name: Kind, Offers: Capabilities{Kubelet, Traffic, Mesh, ScriptedMesh, StartupTime},
-		Fields: []string{FieldWorkers, FieldNodeImage}, Overhead: 45 * time.Second, Released: true,
-		Makes: "one kind cluster (containers and a network of the local container engine, one directory in the cache).",
+		Name: Kind, Capabilities: Capabilities{Kubelet, Traffic, Mesh, ScriptedMesh, StartupTime},
+		Fields: []string{FieldWorkers, FieldNodeImage}, Overhead: 45 * time.Second, ReleasesOnly: true,
+		PlanText: "one kind cluster (containers and a network of the local container engine, one directory in the cache).",
 	},
 }
 
 // Existing describes a user's own cluster. It is selected on the command line, never in a drill.
-var Existing = Description{Name: "existing", Offers: Capabilities{Observed}}
+var Existing = Description{Name: "existing", Capabilities: Capabilities{ObserveOnly}}
 
 // Describe returns the description of the named provider. For an unknown name, the error suggests
 // the closest match.
@@ -67,14 +67,14 @@ func Describe(name string) (Description, error) {
 }
 
 // UsesField reports whether the provider uses a field of a drill's spec.cluster.
-func (d Description) Uses(field string) bool { return slices.Contains(d.Fields, field) }
+func (d Description) UsesField(field string) bool { return slices.Contains(d.Fields, field) }
 
 // UnsupportedFields returns the spec.cluster fields that only other providers use.
-func (d Description) Foreign() []string {
+func (d Description) UnsupportedFields() []string {
 	var out []string
 	for _, other := range descriptions {
 		for _, field := range other.Fields {
-			if !d.Uses(field) {
+			if !d.UsesField(field) {
 				out = append(out, field)
 			}
 		}
@@ -83,21 +83,21 @@ func (d Description) Foreign() []string {
 }
 
 // Providers lists the providers that a drill can name.
-func Providers() []string { return where(func(Description) bool { return true }) }
+func Providers() []string { return providersMatching(func(Description) bool { return true }) }
 
 // SimulatedProviders returns the names of providers with simulated pods, joined by "or". Error
 // messages suggest them when a drill is too large for real nodes.
-func Simulating() string {
-	return strings.Join(where(func(d Description) bool { return !d.Offers.Has(Kubelet) }), " or ")
+func SimulatedProviders() string {
+	return strings.Join(providersMatching(func(d Description) bool { return !d.Capabilities.Has(Kubelet) }), " or ")
 }
 
 // CustomBuildProviders returns the names of providers that can run a custom-built control plane,
 // joined by "or".
-func Building() string {
-	return strings.Join(where(func(d Description) bool { return !d.Released }), " or ")
+func CustomBuildProviders() string {
+	return strings.Join(providersMatching(func(d Description) bool { return !d.ReleasesOnly }), " or ")
 }
 
-func where(is func(Description) bool) []string {
+func providersMatching(is func(Description) bool) []string {
 	var out []string
 	for _, d := range descriptions {
 		if is(d) {
@@ -108,16 +108,16 @@ func where(is func(Description) bool) []string {
 }
 
 // CapabilitiesOf returns the capabilities of the named provider, or nil if it is unknown.
-func Offered(provider string) Capabilities {
+func CapabilitiesOf(provider string) Capabilities {
 	d, _ := Describe(provider) // planning has already rejected unknown names
-	return d.Offers
+	return d.Capabilities
 }
 
 // AllCapabilities returns the sorted union of all providers' capabilities.
-func Everything() Capabilities {
+func AllCapabilities() Capabilities {
 	var out Capabilities
 	for _, d := range descriptions {
-		out = append(out, d.Offers...)
+		out = append(out, d.Capabilities...)
 	}
 	slices.Sort(out)
 	return slices.Compact(out)
@@ -126,17 +126,17 @@ func Everything() Capabilities {
 // ParseRecordedCapabilities parses the capabilities stored in a recording. They determine which
 // claims are evaluated, so an unknown one is an error. Recordings without any date from when
 // embedded was the only provider.
-func Recorded(provider string, offers []string) (Capabilities, error) {
+func ParseRecordedCapabilities(provider string, offers []string) (Capabilities, error) {
 	if len(offers) == 0 && (provider == Embedded || provider == "") {
-		return Offered(Embedded), nil
+		return CapabilitiesOf(Embedded), nil
 	}
 	if len(offers) == 0 {
 		return nil, fmt.Errorf("provider %s, but not what it offers", provider)
 	}
 	var out Capabilities
 	for _, name := range offers {
-		if !slices.Contains(append(Everything(), Existing.Offers...), Capability(name)) {
-			return nil, fmt.Errorf("offers %q, and what is known is %s", name, Everything())
+		if !slices.Contains(append(AllCapabilities(), Existing.Capabilities...), Capability(name)) {
+			return nil, fmt.Errorf("offers %q, and what is known is %s", name, AllCapabilities())
 		}
 		out = append(out, Capability(name))
 	}

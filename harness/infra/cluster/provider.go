@@ -50,7 +50,7 @@ type Provider interface {
 	// Fidelity returns one line for reports that states what is real and what is simulated.
 	Fidelity() string
 	// Capabilities returns the capabilities of the provider's clusters.
-	Offers() Capabilities
+	Capabilities() Capabilities
 	// Up creates a cluster and waits until it is ready. If it fails or ctx ends, it removes
 	// everything or returns a CleanupError.
 	Up(ctx context.Context, opts Options) (Cluster, error)
@@ -60,13 +60,13 @@ type Provider interface {
 	Down(ctx context.Context, name string) error
 	// Clean removes what crashed runs left behind. If all is true, it also removes running
 	// clusters.
-	Clean(ctx context.Context, all bool) ([]Removed, error)
+	Clean(ctx context.Context, all bool) ([]RemovedResource, error)
 }
 
 // Preparer is a provider that can fetch or build its prerequisites, such as a node image, before
 // Up.
 type Preparer interface {
-	Prepare(ctx context.Context) error
+	RunSetUp(ctx context.Context) error
 }
 
 // Cluster is a running cluster.
@@ -81,7 +81,7 @@ type Cluster interface {
 	// Kubeconfig returns the path of a kubeconfig (mode 0600) for other programs.
 	Kubeconfig() string
 	// Metadata returns the cluster's metadata, which is stored in every recording.
-	Facts() Facts
+	Metadata() Metadata
 	// Done is closed when the cluster is down or a component exits unexpectedly. In the latter case
 	// Err names the component, and any run on the cluster is invalid.
 	Done() <-chan struct{}
@@ -132,10 +132,10 @@ type LogCollector interface {
 }
 
 // Metadata describes a cluster: provider, versions, digests and sizes. Its keys are stable.
-type Facts map[string]string
+type Metadata map[string]string
 
 // SortedKeys returns the keys in order.
-func (f Facts) Sorted() []string { return slices.Sorted(maps.Keys(f)) }
+func (f Metadata) SortedKeys() []string { return slices.Sorted(maps.Keys(f)) }
 
 // Summary describes one cluster in the result of Provider.List.
 type Summary struct {
@@ -153,7 +153,7 @@ type Summary struct {
 }
 
 // RemovedResource describes one resource that Clean removed.
-type Removed struct {
+type RemovedResource struct {
 	Cluster string `json:"cluster"`
 	Kind    string `json:"kind"` // "process", "directory", "container", "network" or "image"
 	What    string `json:"what"`

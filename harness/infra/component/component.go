@@ -19,7 +19,7 @@ const (
 var ErrNotReached = errors.New("not reached")
 
 // IstiodSpec specifies how to run istiod.
-type Istiod struct {
+type IstiodSpec struct {
 	// Version is the istiod version. Empty means the cell's version.
 	Version  string
 	Replicas int
@@ -37,7 +37,7 @@ type Istiod struct {
 	// DefaultGOMAXPROCS leaves GOMAXPROCS unset so that the Go runtime chooses it, as in Istio 1.32
 	// and later. Charts up to 1.31 always set it, so with those versions this works only for
 	// processes.
-	OwnProcs bool
+	DefaultGOMAXPROCS bool
 	// MemoryLimit is in bytes, and 0 means no limit. A pod that exceeds it is killed. A process
 	// only gets GOMEMLIMIT at 90 % of it, as istiod would set in a pod.
 	MemoryLimit int64
@@ -49,7 +49,7 @@ type Istiod struct {
 type Eviction struct {
 	// Method is "SIGTERM", "SIGKILL" or "SIGSTOP" for processes. For pods it is "eviction" (the
 	// Eviction API), "delete" or "force" (no grace period).
-	By string
+	Method string
 	// ReplacedAfter is the delay before a removed process is replaced. Negative means never. Pods
 	// are replaced immediately by their Deployment.
 	ReplacedAfter time.Duration

@@ -129,7 +129,7 @@ func TestLicencesNameEachModuleAndPrintEachTextOnce(t *testing.T) {
 	}
 }
 
-func TestALicenceMayStandInTheReadme(t *testing.T) {
+func TestLicenceInReadme(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		files map[string]string
@@ -155,7 +155,7 @@ func TestALicenceMayStandInTheReadme(t *testing.T) {
 }
 
 // patchelf puts an empty segment with address 0 before all others.
-func TestAProgramSaysWhatItIsLinkedFromWhateverTheOrderOfItsSegments(t *testing.T) {
+func TestBuildInfoOfPatchedELF(t *testing.T) {
 	t.Parallel()
 	own, err := os.Executable()
 	if err != nil {
@@ -181,12 +181,12 @@ func TestAProgramSaysWhatItIsLinkedFromWhateverTheOrderOfItsSegments(t *testing.
 	if err := os.WriteFile(program, raw, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if info, err := infoOf(program); err != nil || len(info.Deps) == 0 {
+	if info, err := readBuildInfo(program); err != nil || len(info.Deps) == 0 {
 		t.Errorf("%v, %v", info, err)
 	}
 }
 
-func TestOnlyDynamicProgramsWantALoader(t *testing.T) {
+func TestOnlyDynamicProgramsNeedLoader(t *testing.T) {
 	t.Parallel()
 	var b strings.Builder
 	if err := loaders(&b, []string{"/bin/sh", "/bin/sh"}); err != nil {
@@ -197,7 +197,7 @@ func TestOnlyDynamicProgramsWantALoader(t *testing.T) {
 	}
 }
 
-func TestAProgramThatIsNoneIsRefused(t *testing.T) {
+func TestNonProgramIsRejected(t *testing.T) {
 	t.Parallel()
 	if err := run([]string{"licences", "dist_test.go"}); err == nil {
 		t.Error("no error")

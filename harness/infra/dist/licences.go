@@ -38,11 +38,11 @@ func licences(w io.Writer, programs []string) error {
 			versions[m] = true
 		}
 	}
-	dirs, err := sources(slices.Sorted(maps.Keys(versions)))
+	dirs, err := sourceDirs(slices.Sorted(maps.Keys(versions)))
 	if err != nil {
 		return err
 	}
-	having := map[string][]string{}
+	modulesByText := map[string][]string{}
 	for name, dir := range dirs {
 		texts, err := licencesIn(dir)
 		if err != nil {
@@ -52,16 +52,16 @@ func licences(w io.Writer, programs []string) error {
 			return fmt.Errorf("%s has no licence", name)
 		}
 		for _, text := range texts {
-			having[text] = append(having[text], name)
+			modulesByText[text] = append(modulesByText[text], name)
 		}
 	}
-	return printTexts(w, having)
+	return printTexts(w, modulesByText)
 }
 
 // modulesOf returns the modules linked into a program. Upstream release binaries list their own
 // modules without a version, so that version comes from the cache entry's manifest.
 func modulesOf(program string) ([]string, error) {
-	info, err := infoOf(program)
+	info, err := readBuildInfo(program)
 	if err != nil {
 		return nil, err
 	}
@@ -95,7 +95,7 @@ func moduleOf(m *debug.Module) string {
 }
 
 // sourceDirs returns the source directory of each module and of Go itself.
-func sources(modules []string) (map[string]string, error) {
+func sourceDirs(modules []string) (map[string]string, error) {
 	root, err := exec.Command("go", "env", "GOROOT").Output()
 	if err != nil {
 		return nil, err
@@ -120,7 +120,7 @@ func sources(modules []string) (map[string]string, error) {
 }
 
 // skippedDirs lists directories whose licences cover code that is not linked.
-var elsewhere = []string{"vendor", "testdata", "node_modules", "LICENSES", "test"}
+var skippedDirs = []string{"vendor", "testdata", "node_modules", "LICENSES", "test"}
 
 // licencesIn returns the licence texts of the module in dir.
 func licencesIn(dir string) ([]string, error) {
@@ -140,7 +140,7 @@ func textsIn(dir string, named *regexp.Regexp) ([]string, error) {
 		if err != nil {
 			return err
 		}
-		if d.IsDir() && slices.Contains(elsewhere, d.Name()) {
+		if d.IsDir() && slices.Contains(skippedDirs, d.Name()) {
 			return filepath.SkipDir
 		}
 		if !d.Type().IsRegular() || !named.MatchString(d.Name()) || filepath.Ext(path) == ".go" {
@@ -156,16 +156,16 @@ func textsIn(dir string, named *regexp.Regexp) ([]string, error) {
 }
 
 // printTexts prints each licence text with its modules, most common first.
-func printTexts(w io.Writer, having map[string][]string) error {
-	texts := slices.SortedFunc(maps.Keys(having), func(a, b string) int {
-		if n := len(having[b]) - len(having[a]); n != 0 {
+func printTexts(w io.Writer, modulesByText map[string][]string) error {
+	texts := slices.SortedFunc(maps.Keys(modulesByText), func(a, b string) int {
+		if n := len(modulesByText[b]) - len(modulesByText[a]); n != 0 {
 			return n
 		}
 		return strings.Compare(a, b)
 	})
 	var b bytes.Buffer
 	for _, text := range texts {
-		names := having[text]
+		names := modulesByText[text]
 		slices.Sort(names)
 		fmt.Fprintf(&b, "%s\n%s\n\n%s\n\n", strings.Repeat("=", 80), strings.Join(names, "\n"), text)
 	}

@@ -23,7 +23,7 @@ const (
 // readBuildInfo returns a program's Go build information. Package buildinfo wrongly selects an
 // empty segment at address 0, and patchelf sorts such segments first in conda-forge's binaries.
 // They are therefore moved to address 1 in memory before parsing.
-func infoOf(program string) (*buildinfo.BuildInfo, error) {
+func readBuildInfo(program string) (*buildinfo.BuildInfo, error) {
 	raw, err := os.ReadFile(program)
 	if err != nil {
 		return nil, err

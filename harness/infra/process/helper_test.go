@@ -37,7 +37,7 @@ func TestMain(m *testing.M) {
 		fmt.Print("last words without a newline")
 		os.Exit(3)
 	case "parent":
-		playParent()
+		runParentHelper()
 	case "grandchild":
 		// Start an unsupervised grandchild in the same process group.
 		cmd := exec.Command(os.Args[0])
@@ -59,7 +59,7 @@ func sleep() {
 }
 
 // runParentHelper starts a supervised child, prints its identity and waits to be killed.
-func playParent() {
+func runParentHelper() {
 	sup := NewSupervisor(Options{Mark: Mark{Cluster: "pdeathsig"}})
 	p, err := sup.Start(context.Background(), Spec{
 		Name: "child", Path: os.Args[0], Env: []string{envRole + "=sleep"},

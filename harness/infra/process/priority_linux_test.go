@@ -6,10 +6,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestOnlyAnUrgentChildHasASessionOfItsOwn(t *testing.T) {
+func TestHighPriorityChildHasOwnSession(t *testing.T) {
 	for _, urgent := range []bool{false, true} {
 		spec := roleSpec(t, "sleep")
-		spec.Urgent = urgent
+		spec.HighPriority = urgent
 		pid := mustStart(t, newTestSupervisor(t, Options{}), spec).identity.PID
 		session, err := unix.Getsid(pid)
 		if err != nil {

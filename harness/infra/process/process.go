@@ -25,9 +25,9 @@ type Process struct {
 	log      *logSink
 	sup      *Supervisor
 
-	asked atomic.Bool
-	done  chan struct{}
-	err   error // written before done is closed
+	stopRequested atomic.Bool
+	done          chan struct{}
+	err           error // written before done is closed
 
 	// mu prevents signalling the process after it is reaped, when its PID may have been reused.
 	mu     sync.Mutex
@@ -47,12 +47,12 @@ type ExitError struct {
 }
 
 // errorTailLines is the number of log lines quoted in an ExitError's message.
-const toldLines = 5
+const errorTailLines = 5
 
 // Error returns the exit status with the crash message or the end of the log.
 func (e *ExitError) Error() string {
 	ended := fmt.Sprintf("%s (pid %d) ended by itself: %s", e.Name, e.PID, e.State)
-	switch last := e.Tail[max(0, len(e.Tail)-toldLines):]; {
+	switch last := e.Tail[max(0, len(e.Tail)-errorTailLines):]; {
 	case e.Crash != "":
 		return fmt.Sprintf("%s: %s; see its log %s", ended, e.Crash, e.LogPath)
 	case len(last) > 0:
@@ -62,7 +62,7 @@ func (e *ExitError) Error() string {
 }
 
 // crashMessage returns the first Go panic or fatal error line, or "".
-func crash(lines []string) string {
+func crashMessage(lines []string) string {
 	for _, line := range lines {
 		if strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ") || strings.HasPrefix(line, "runtime: failed to ") {
 			return line
@@ -92,8 +92,8 @@ func (s *Supervisor) launch(spec Spec) (*Process, error) {
 	mark.Name = spec.Name
 	cmd.Env = append(append(append([]string{}, s.opts.BaseEnv...), spec.Env...), mark.env()...)
 	start := cmd.Start
-	if spec.Within != nil {
-		start = func() error { return spec.Within(cmd.SysProcAttr, cmd.Start) }
+	if spec.WrapStart != nil {
+		start = func() error { return spec.WrapStart(cmd.SysProcAttr, cmd.Start) }
 	}
 	if err := s.spawner.do(start); err != nil {
 		if cmd.Process != nil { // the fork succeeded, but WrapStart failed
@@ -103,7 +103,7 @@ func (s *Supervisor) launch(spec Spec) (*Process, error) {
 		sink.abandon()
 		return nil, err
 	}
-	if spec.Urgent {
+	if spec.HighPriority {
 		prefer(cmd.Process.Pid)
 	}
 	p := &Process{spec: spec, cmd: cmd, log: sink, sup: s, started: s.opts.Clock.Now(), done: make(chan struct{})}
@@ -128,7 +128,7 @@ func (p *Process) wait() {
 	p.reaped = true
 	p.mu.Unlock()
 	p.log.drain()
-	if !p.asked.Load() {
+	if !p.stopRequested.Load() {
 		p.err = p.exitError(waitErr)
 		p.sup.notify(p, p.err)
 	}
@@ -142,7 +142,7 @@ func (p *Process) exitError(waitErr error) error {
 	lines := p.Tail(math.MaxInt)
 	return &ExitError{
 		Name: p.spec.Name, PID: p.identity.PID, State: p.cmd.ProcessState, LogPath: p.spec.LogPath,
-		Crash: crash(lines), Tail: lines[max(0, len(lines)-tailLines):],
+		Crash: crashMessage(lines), Tail: lines[max(0, len(lines)-tailLines):],
 	}
 }
 
@@ -194,7 +194,7 @@ func (p *Process) Tail(n int) []string { return tail(p.spec.LogPath, p.log.offse
 // Stop sends SIGTERM, then SIGKILL after the grace period or when ctx ends. It returns when the
 // child has exited. Stopping an exited child is not an error.
 func (p *Process) Stop(ctx context.Context, grace time.Duration) error {
-	p.Ask(syscall.SIGTERM)
+	p.RequestStop(syscall.SIGTERM)
 	timer := p.sup.opts.Clock.NewTimer(grace)
 	defer timer.Stop()
 	select {
@@ -208,8 +208,8 @@ func (p *Process) Stop(ctx context.Context, grace time.Duration) error {
 
 // RequestStop sends sig without waiting and marks the child's exit as expected. This also applies
 // to SIGSTOP, after which the child exits only when killed.
-func (p *Process) Ask(sig syscall.Signal) error {
-	p.asked.Store(true)
+func (p *Process) RequestStop(sig syscall.Signal) error {
+	p.stopRequested.Store(true)
 	return p.signal(sig)
 }
 
@@ -220,7 +220,7 @@ func (p *Process) Kill(ctx context.Context) error {
 }
 
 func (p *Process) kill() {
-	p.Ask(syscall.SIGKILL)
+	p.RequestStop(syscall.SIGKILL)
 }
 
 // Signal sends sig to the child's process group without marking an exit as expected, e.g. SIGSTOP

@@ -69,11 +69,11 @@ func TestTeeDeliversEveryLineInOrder(t *testing.T) {
 	}
 }
 
-func TestAChildStartsFromWhereItIsToBe(t *testing.T) {
+func TestWrapStart(t *testing.T) {
 	sup := newTestSupervisor(t, Options{})
 	spec := roleSpec(t, "sleep")
 	var forkedFrom int
-	spec.Within = func(attributes *syscall.SysProcAttr, start func() error) error {
+	spec.WrapStart = func(attributes *syscall.SysProcAttr, start func() error) error {
 		forkedFrom = syscall.Gettid()
 		if attributes.Pdeathsig != syscall.SIGKILL {
 			t.Errorf("attributes %+v", attributes)
@@ -84,7 +84,7 @@ func TestAChildStartsFromWhereItIsToBe(t *testing.T) {
 	if !p.Running() || forkedFrom == 0 {
 		t.Errorf("running %v, forked from thread %d", p.Running(), forkedFrom)
 	}
-	spec.Within = func(_ *syscall.SysProcAttr, start func() error) error {
+	spec.WrapStart = func(_ *syscall.SysProcAttr, start func() error) error {
 		return errors.Join(start(), errors.New("no way back"))
 	}
 	if _, err := sup.Start(t.Context(), spec); err == nil || !strings.Contains(err.Error(), "no way back") {

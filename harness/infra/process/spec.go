@@ -33,7 +33,7 @@ type Spec struct {
 	// signal.
 	Detached bool
 	// HighPriority gives a timing-sensitive child a higher CPU priority.
-	Urgent bool
+	HighPriority bool
 	// OnLine, if set, is called with each line of the child's log, in order, from one goroutine. A
 	// blocking call eventually blocks the child. It cannot be combined with Detached, because the
 	// pipe closes when this program exits.
@@ -46,7 +46,7 @@ type Spec struct {
 	Files []*os.File
 	// WrapStart, if set, wraps the fork, for example to put the child in a cgroup. It must call
 	// start, which forks the child with the given attributes on the calling thread.
-	Within func(attributes *syscall.SysProcAttr, start func() error) error
+	WrapStart func(attributes *syscall.SysProcAttr, start func() error) error
 }
 
 func (s Spec) validate() error {

@@ -83,14 +83,14 @@ func (s *Supervisor) Start(ctx context.Context, spec Spec) (*Process, error) {
 	if err != nil {
 		return nil, fmt.Errorf("process %s: %w", spec.Name, err)
 	}
-	s.forget()
+	s.pruneExited()
 	s.processes = append(s.processes, p)
 	return p, nil
 }
 
 // pruneExited drops exited children, so that the list does not grow when a drill restarts a
 // controller many times.
-func (s *Supervisor) forget() {
+func (s *Supervisor) pruneExited() {
 	kept := s.processes[:0]
 	for _, p := range s.processes {
 		if p.Running() {

@@ -23,7 +23,7 @@ func attributes(spec Spec) *syscall.SysProcAttr {
 	}
 	// A separate session gets its own CPU share, equal to that of this whole session, unless a
 	// cgroup overrides it (sched(7), "The autogroup feature"). This needs no privileges.
-	return &syscall.SysProcAttr{Setsid: spec.Urgent, Setpgid: !spec.Urgent, Pdeathsig: syscall.SIGKILL}
+	return &syscall.SysProcAttr{Setsid: spec.HighPriority, Setpgid: !spec.HighPriority, Pdeathsig: syscall.SIGKILL}
 }
 
 // prefer raises the scheduling priority of all of a child's threads, if permitted.
@@ -142,7 +142,7 @@ func awaitPidfd(ctx context.Context, fd int, i Identity) error {
 // Marked returns the running processes whose mark satisfies match, excluding this process and its
 // ancestors.
 func Marked(match func(Mark) bool) ([]Stray, error) {
-	pids, err := others()
+	pids, err := otherPIDs()
 	var out []Stray
 	for _, pid := range pids {
 		if stray, ok := inspect(pid); ok && match(stray.Mark) {
@@ -155,7 +155,7 @@ func Marked(match func(Mark) bool) ([]Stray, error) {
 // Mentioning returns the running processes whose command line contains text, excluding this process
 // and its ancestors.
 func Mentioning(text string) ([]Identity, error) {
-	pids, err := others()
+	pids, err := otherPIDs()
 	var out []Identity
 	for _, pid := range pids {
 		command, readErr := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
@@ -170,7 +170,7 @@ func Mentioning(text string) ([]Identity, error) {
 }
 
 // otherPIDs returns the PIDs of all processes except this one and its ancestors.
-func others() ([]int, error) {
+func otherPIDs() ([]int, error) {
 	dirs, err := filepath.Glob("/proc/[0-9]*")
 	family := ancestors()
 	var out []int

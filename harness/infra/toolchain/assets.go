@@ -90,7 +90,7 @@ func (s *releaseSource) moduleAssets(ctx context.Context, f *fetcher, dir, work 
 // moduleByGo lets the go command download and verify the module with the user's settings. It
 // returns the archive's path and checksum.
 func (s *releaseSource) moduleByGo(ctx context.Context, query, work string) (archive, sum string, err error) {
-	if err := s.begin(ctx); err != nil {
+	if err := s.findGo(ctx); err != nil {
 		return "", "", err
 	}
 	// An empty module hides any go.mod above the cache, which might require a newer Go.

@@ -34,7 +34,7 @@ type Builder struct {
 	// Mirrors redirect downloads to other hosts. Default: RECKON_MIRRORS in Env.
 	Mirrors []Mirror
 	// IdleTimeout is how long a host may send no data before the download fails. Default: 20 s.
-	Patience time.Duration
+	IdleTimeout time.Duration
 	// Backoff is the wait before the first retry of a failed download. Default: 1 s.
 	Backoff time.Duration
 
@@ -61,11 +61,11 @@ const keyFormat = 2
 // ErrNoNetwork, ErrChecksum, ErrNoSpace, ErrNoGo or ErrDirectory. If ctx is canceled, Build kills
 // the compilers and returns the cause.
 func (b *Builder) Build(ctx context.Context, req Request) (Artifact, error) {
-	s, err := b.workshop()
+	s, err := b.newSession()
 	if err != nil {
 		return Artifact{}, err
 	}
-	o, err := s.order(req)
+	o, err := s.plan(req)
 	if err != nil {
 		return Artifact{}, err
 	}
@@ -74,58 +74,58 @@ func (b *Builder) Build(ctx context.Context, req Request) (Artifact, error) {
 
 // Cached reports whether Build would find the component in the cache.
 func (b *Builder) Cached(req Request) bool {
-	s, err := b.workshop()
+	s, err := b.newSession()
 	if err != nil {
 		return false
 	}
-	o, err := s.order(req)
+	o, err := s.plan(req)
 	if err != nil {
 		return false
 	}
-	_, ok := s.hit(o.offers)
+	_, ok := s.findCached(o.candidates)
 	return ok
 }
 
 // buildPlan is a resolved request with the sources that can provide it.
-type order struct {
-	component Component
-	offers    []offer // at least one
-	meter     *meter
-	skipped   []string // why allowed sources are not candidates
+type buildPlan struct {
+	component  Component
+	candidates []candidate // at least one
+	meter      *progressReporter
+	skipped    []string // why allowed sources are not candidates
 }
 
-func (s *workshop) order(req Request) (order, error) {
+func (s *session) plan(req Request) (buildPlan, error) {
 	c, err := find(s.components, req.Component)
 	if err != nil {
-		return order{}, err
+		return buildPlan{}, err
 	}
 	if req.Version == "" && req.Dir == "" {
 		req.Version = c.Default
 	}
-	if req.Unedited {
+	if req.SkipEdits {
 		c.Edits = nil
 	}
 	var skipped []string
-	if req.Dir == "" && c.releaseNeedsIPv6() && c.Release.serves(req.Version) && s.allows(FromRelease) && !s.hasIPv6Loopback() {
+	if req.Dir == "" && c.releaseNeedsIPv6() && c.Release.hasVersion(req.Version) && s.allows(FromRelease) && !s.hasIPv6Loopback() {
 		req.ipv4Only, skipped = true, []string{FromRelease + ": " + noIPv6Loopback}
 	}
-	m := newMeter(s.builder.Progress, c.Name, req.Version)
+	m := newProgressReporter(s.builder.Progress, c.Name, req.Version)
 	sources, err := s.sources(c, req, m)
 	if err != nil {
-		return order{}, err
+		return buildPlan{}, err
 	}
-	offers, err := s.offers(c, sources)
-	return order{c, offers, m, skipped}, err
+	offers, err := s.candidates(c, sources)
+	return buildPlan{c, offers, m, skipped}, err
 }
 
 // candidate is a source together with the artifact that it would produce.
-type offer struct {
-	source Source
-	made   Artifact // only the fields known before building
+type candidate struct {
+	source   Source
+	artifact Artifact // only the fields known before building
 }
 
-func (s *workshop) offers(c Component, sources []Source) ([]offer, error) {
-	var out []offer
+func (s *session) candidates(c Component, sources []Source) ([]candidate, error) {
+	var out []candidate
 	for _, src := range sources {
 		id, err := src.Identify()
 		if err != nil {
@@ -133,13 +133,13 @@ func (s *workshop) offers(c Component, sources []Source) ([]offer, error) {
 		}
 		a := Artifact{Component: c.Name, Version: id.Version, Origin: Origin{Kind: id.Kind}, Platform: runtime.GOOS + "/" + runtime.GOARCH}
 		a.Key = s.key(c, a, id)
-		out = append(out, offer{src, a})
+		out = append(out, candidate{src, a})
 	}
 	return out, nil
 }
 
 // session is a Builder with its defaults applied.
-type workshop struct {
+type session struct {
 	components []Component
 	cache      cache
 	env        []string
@@ -149,8 +149,8 @@ type workshop struct {
 	builder    *Builder
 }
 
-func (b *Builder) workshop() (*workshop, error) {
-	s := &workshop{components: b.Components, cache: cache{b.Cache}, env: b.Env, from: b.From, mirrors: b.Mirrors, now: b.Now, builder: b}
+func (b *Builder) newSession() (*session, error) {
+	s := &session{components: b.Components, cache: cache{b.Cache}, env: b.Env, from: b.From, mirrors: b.Mirrors, now: b.Now, builder: b}
 	if s.components == nil {
 		s.components = Catalogue()
 	}
@@ -167,7 +167,7 @@ func (b *Builder) workshop() (*workshop, error) {
 		}
 	}
 	if s.from == nil {
-		if s.from, err = ParseFrom(lookup(s.env, "RECKON_FROM")); err != nil {
+		if s.from, err = ParseSources(lookup(s.env, "RECKON_FROM")); err != nil {
 			return nil, fmt.Errorf("RECKON_FROM: %w", err)
 		}
 	}
@@ -182,7 +182,7 @@ func (b *Builder) workshop() (*workshop, error) {
 }
 
 // findGo locates the go command and reads its version.
-func (s *workshop) golang(ctx context.Context) (*goCommand, error) {
+func (s *session) findGo(ctx context.Context) (*goCommand, error) {
 	g, err := newGoCommand(cmp.Or(s.builder.Go, "go"), s.env)
 	if err != nil {
 		return nil, err
@@ -193,10 +193,10 @@ func (s *workshop) golang(ctx context.Context) (*goCommand, error) {
 
 // key hashes all inputs that determine a cache entry. It omits the Go version, because binaries
 // from an older Go behave the same; the manifest records it.
-func (s *workshop) key(c Component, a Artifact, id Identity) string {
+func (s *session) key(c Component, a Artifact, id SourceIdentity) string {
 	content := Component{Name: c.Name, Programs: c.Programs, Assets: c.Assets, Recipe: c.Recipe, Packages: c.Packages}
 	var env []string
-	if compiled(id.Kind) {
+	if isCompiled(id.Kind) {
 		env = outputEnv(s.env)
 		content.Module, content.LDFlags, content.Edits, content.Tags, content.CGO = c.Module, c.LDFlags, c.Edits, c.Tags, c.CGO
 	}
@@ -218,10 +218,10 @@ func (s *workshop) key(c Component, a Artifact, id Identity) string {
 
 // findCached returns the cache entry of the first candidate that has one. A damaged entry counts as
 // missing.
-func (s *workshop) hit(offers []offer) (Artifact, bool) {
+func (s *session) findCached(offers []candidate) (Artifact, bool) {
 	for _, o := range offers {
-		got, err := load(s.cache.entryDir(o.made.Component, o.made.Version, o.made.Key))
-		if err == nil && got.Key == o.made.Key {
+		got, err := load(s.cache.entryDir(o.artifact.Component, o.artifact.Version, o.artifact.Key))
+		if err == nil && got.Key == o.artifact.Key {
 			return got, true
 		}
 	}
@@ -229,18 +229,18 @@ func (s *workshop) hit(offers []offer) (Artifact, bool) {
 }
 
 // obtain returns a cached artifact, or tries each candidate in order.
-func (s *workshop) obtain(ctx context.Context, o order) (Artifact, error) {
-	c, offers, m := o.component, o.offers, o.meter
-	if got, ok := s.hit(offers); ok {
+func (s *session) obtain(ctx context.Context, o buildPlan) (Artifact, error) {
+	c, offers, m := o.component, o.candidates, o.meter
+	if got, ok := s.findCached(offers); ok {
 		m.phase(PhaseReady)
 		return got, nil
 	}
-	l, err := s.cache.lock(ctx, c.Name, offers[0].made.Version, m)
+	l, err := s.cache.lock(ctx, c.Name, offers[0].artifact.Version, m)
 	if err != nil {
 		return Artifact{}, err
 	}
 	defer l.Release()
-	if got, ok := s.hit(offers); ok { // another builder finished it meanwhile
+	if got, ok := s.findCached(offers); ok { // another builder finished it meanwhile
 		m.phase(PhaseReady)
 		return got, nil
 	}
@@ -248,23 +248,23 @@ func (s *workshop) obtain(ctx context.Context, o order) (Artifact, error) {
 	for i, o := range offers {
 		got, err := s.make(ctx, c, o)
 		if err == nil {
-			m.say(PhaseReady, "from "+o.made.Origin.Kind)
+			m.message(PhaseReady, "from "+o.artifact.Origin.Kind)
 			return got, nil
 		}
 		if ctx.Err() != nil || errors.Is(err, ErrNoSpace) {
 			return Artifact{}, err
 		}
 		if i == len(offers)-1 {
-			return Artifact{}, after(refused, err)
+			return Artifact{}, withEarlierErrors(refused, err)
 		}
-		refused = append(refused, o.made.Origin.Kind+": "+oneLine(err.Error()))
-		m.say(PhasePassed, refused[len(refused)-1])
+		refused = append(refused, o.artifact.Origin.Kind+": "+oneLine(err.Error()))
+		m.message(PhaseFallback, refused[len(refused)-1])
 	}
 	panic("a component without a source") // sources returns at least one
 }
 
 // withEarlierErrors appends the failures of earlier sources to err.
-func after(refused []string, err error) error {
+func withEarlierErrors(refused []string, err error) error {
 	if len(refused) == 0 {
 		return err
 	}
@@ -272,8 +272,8 @@ func after(refused []string, err error) error {
 }
 
 // make builds a candidate and adds it to the cache atomically.
-func (s *workshop) make(ctx context.Context, c Component, o offer) (Artifact, error) {
-	a, began := o.made, s.now()
+func (s *session) make(ctx context.Context, c Component, o candidate) (Artifact, error) {
+	a, began := o.artifact, s.now()
 	entry := s.cache.entryDir(a.Component, a.Version, a.Key)
 	err := s.cache.inTemp(a.Component, a.Version, func(dir, work string) error {
 		var err error
@@ -282,7 +282,7 @@ func (s *workshop) make(ctx context.Context, c Component, o offer) (Artifact, er
 		}
 		a.Go, a.Built = o.source.compiler(), s.now().UTC()
 		a.Took = a.Built.Sub(began).Seconds()
-		if err := seal(dir, a, c.Programs); err != nil {
+		if err := writeManifest(dir, a, c.Programs); err != nil {
 			return err
 		}
 		return replaceDir(dir, entry)

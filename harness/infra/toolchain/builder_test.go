@@ -20,7 +20,7 @@ import (
 
 func TestBuildCompilesAModuleAndKeepsItsAssets(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newFixture(t)
 	a := b.build(Request{Component: "widget"})
 	path, err := a.Path("widgetd")
 	if err != nil {
@@ -39,7 +39,7 @@ func TestBuildCompilesAModuleAndKeepsItsAssets(t *testing.T) {
 		t.Error(err)
 	}
 	b.noLeftovers()
-	want := []Phase{PhaseResolve, PhaseDownload, PhaseResolve, PhaseCompile, PhaseLink, PhaseReady}
+	want := []BuildPhase{PhaseResolve, PhaseDownload, PhaseResolve, PhaseCompile, PhaseLink, PhaseReady}
 	if got := b.events.phases(); !slices.Equal(got, want) {
 		t.Errorf("phases %v, want %v", got, want)
 	}
@@ -52,7 +52,7 @@ func TestBuildCompilesAModuleAndKeepsItsAssets(t *testing.T) {
 
 func TestBuildOfACachedVersionIsFastAndNeedsNoRegistry(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newFixture(t)
 	if b.builder.Cached(Request{Component: "widget"}) {
 		t.Error("it is cached before it is built")
 	}
@@ -73,7 +73,7 @@ func TestBuildOfACachedVersionIsFastAndNeedsNoRegistry(t *testing.T) {
 
 func TestTwoBuildersAtOnceMakeOneEntry(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newFixture(t)
 	marks := filepath.Join(t.TempDir(), "builds")
 	b.fakeGo("echo x >> " + marks)
 	other := *b.builder // like another process, it shares only the cache
@@ -103,14 +103,14 @@ func TestTwoBuildersAtOnceMakeOneEntry(t *testing.T) {
 
 func TestCancelEndsTheWaitForAnotherBuilder(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
-	l, err := filelock.Try(cache{b.builder.Cache}.lockPath("widget@v1.0.0"))
+	b := newFixture(t)
+	l, err := filelock.TryLock(cache{b.builder.Cache}.lockPath("widget@v1.0.0"))
 	if err != nil || l == nil {
 		t.Fatal(l, err)
 	}
 	defer l.Release()
 	ctx, cancel := context.WithCancel(t.Context())
-	b.events.on = func(e Event) {
+	b.events.on = func(e BuildEvent) {
 		if e.Phase == PhaseWait {
 			cancel()
 		}
@@ -122,7 +122,7 @@ func TestCancelEndsTheWaitForAnotherBuilder(t *testing.T) {
 
 func TestCancelEndsTheCompilersAndLeavesNothing(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newFixture(t)
 	pidFile := filepath.Join(t.TempDir(), "pid")
 	b.fakeGo("sleep 300 & echo $! > " + pidFile + ".new; mv " + pidFile + ".new " + pidFile + "; wait")
 	why := errors.New("the user pressed ctrl-c")
@@ -135,7 +135,7 @@ func TestCancelEndsTheCompilersAndLeavesNothing(t *testing.T) {
 	if _, err := b.builder.Build(ctx, Request{Component: "widget"}); !errors.Is(err, why) {
 		t.Errorf("error %v, want the cause of the cancellation", err)
 	}
-	gone(t, child)
+	awaitExit(t, child)
 	b.noLeftovers()
 	b.builder.Go = ""
 	b.build(Request{Component: "widget"})
@@ -143,7 +143,7 @@ func TestCancelEndsTheCompilersAndLeavesNothing(t *testing.T) {
 
 func TestAKilledGoCommandIsAnErrorAndTheNextBuildSucceeds(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newFixture(t)
 	b.fakeGo("kill -9 $$")
 	_, err := b.builder.Build(t.Context(), Request{Component: "widget"})
 	if err == nil || !strings.Contains(err.Error(), "killed") {
@@ -157,7 +157,7 @@ func TestAKilledGoCommandIsAnErrorAndTheNextBuildSucceeds(t *testing.T) {
 // A killed builder cannot clean up. The test binary acts as that builder.
 func TestAKilledBuilderLeavesOnlyTempThatTheNextOneRemoves(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newFixture(t)
 	pidFile := filepath.Join(t.TempDir(), "pid")
 	b.fakeGo("sleep 300 & echo $! > " + pidFile + ".new; mv " + pidFile + ".new " + pidFile + "; wait")
 	cmd := exec.Command(os.Args[0], "-test.run=^TestHelperBuilder$")
@@ -188,12 +188,12 @@ func TestHelperBuilder(t *testing.T) {
 
 func TestCleanRemovesOldLeftoversButNotABuilderAtWork(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newFixture(t)
 	b.builder.Now = time.Now
 	dead, busy := filepath.Join(b.builder.Cache, "tmp", "widget@v0.1.0"), filepath.Join(b.builder.Cache, "tmp", "widget@v0.2.0")
 	writeFiles(t, dead, map[string]string{"1/work/x": "x"})
 	writeFiles(t, busy, map[string]string{"1/work/x": "x"})
-	l, err := filelock.Try(cache{b.builder.Cache}.lockPath("widget@v0.2.0"))
+	l, err := filelock.TryLock(cache{b.builder.Cache}.lockPath("widget@v0.2.0"))
 	if err != nil || l == nil {
 		t.Fatal(l, err)
 	}
@@ -217,7 +217,7 @@ func TestDamagedEntriesAreBuiltAgain(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b := newBench(t)
+			b := newFixture(t)
 			a := b.build(Request{Component: "widget"})
 			if err := damage(a); err != nil {
 				t.Fatal(err)
@@ -231,7 +231,7 @@ func TestDamagedEntriesAreBuiltAgain(t *testing.T) {
 
 func TestVerifyFindsABinaryOfTheSameSizeWithOtherContent(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newFixture(t)
 	a := b.build(Request{Component: "widget"})
 	f, err := os.OpenFile(a.Binaries[0].Path, os.O_WRONLY, 0)
 	if err != nil {
@@ -273,7 +273,7 @@ func TestFailuresHaveAKindAndOneClearMessage(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			b := newBench(t)
+			b := newFixture(t)
 			if tt.req.Component == "" {
 				tt.req.Component = "widget"
 			}
@@ -302,9 +302,9 @@ func TestFailuresHaveAKindAndOneClearMessage(t *testing.T) {
 	}
 }
 
-func TestCompileErrorsCarryTheCompilersWords(t *testing.T) {
+func TestCompileErrorIncludesOutput(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newFixture(t)
 	_, err := b.builder.Build(t.Context(), Request{Component: "widget", Version: "v1.2.0"})
 	failed, ok := errors.AsType[*CompileError](err)
 	if !ok {
@@ -318,7 +318,7 @@ func TestCompileErrorsCarryTheCompilersWords(t *testing.T) {
 
 func TestMissingAssetsFailTheBuild(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newFixture(t)
 	_, err := b.builder.Build(t.Context(), Request{Component: "widget", Version: "v1.3.0"})
 	if err == nil || !strings.Contains(err.Error(), "crds/*.yaml") {
 		t.Errorf("error %v, want one that names the pattern", err)
@@ -326,16 +326,16 @@ func TestMissingAssetsFailTheBuild(t *testing.T) {
 	b.noLeftovers()
 }
 
-func TestListSaysWhatIsCachedAndWhatCanBeHad(t *testing.T) {
+func TestListCachedAndAvailable(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newFixture(t)
 	a := b.build(Request{Component: "widget"})
 	entries, err := b.builder.List(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	e := entries[0]
-	if len(entries) != 1 || len(e.Cached) != 1 || e.Cached[0].Key != a.Key || e.Offline != nil ||
+	if len(entries) != 1 || len(e.Cached) != 1 || e.Cached[0].Key != a.Key || e.RegistryErr != nil ||
 		!slices.Equal(e.Available, []string{"v1.0.0", "v1.2.0", "v1.3.0"}) {
 		t.Errorf("entries %+v", entries)
 	}
@@ -343,7 +343,7 @@ func TestListSaysWhatIsCachedAndWhatCanBeHad(t *testing.T) {
 	if entries, err = b.builder.List(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if e := entries[0]; !errors.Is(e.Offline, ErrNoNetwork) || !slices.Equal(e.Available, []string{"v1.0.0"}) {
+	if e := entries[0]; !errors.Is(e.RegistryErr, ErrNoNetwork) || !slices.Equal(e.Available, []string{"v1.0.0"}) {
 		t.Errorf("without a registry: %+v", e)
 	}
 }
@@ -363,7 +363,7 @@ func waitForPid(t *testing.T, path string) int {
 }
 
 // awaitExit waits for a process to exit.
-func gone(t *testing.T, pid int) {
+func awaitExit(t *testing.T, pid int) {
 	t.Helper()
 	await.Until(t, "the end of the build", func() bool { return syscall.Kill(pid, 0) != nil || zombie(pid) })
 }

@@ -76,13 +76,13 @@ func exportEntry(t *tar.Writer, a Artifact) error {
 // Import adds a bundle's components to the cache and returns them. It adds nothing if the bundle is
 // truncated or contains unexpected files.
 func (b *Builder) Import(ctx context.Context, r io.Reader) ([]Artifact, error) {
-	s, err := b.workshop()
+	s, err := b.newSession()
 	if err != nil {
 		return nil, err
 	}
 	l, err := filelock.Acquire(ctx, s.cache.lockPath("import"), func() {})
 	if err != nil {
-		return nil, onDisk(s.cache.dir, err)
+		return nil, explainDiskError(s.cache.dir, err)
 	}
 	defer l.Release()
 	var out []Artifact
@@ -90,7 +90,7 @@ func (b *Builder) Import(ctx context.Context, r io.Reader) ([]Artifact, error) {
 		if err := unpackBundle(ctx, r, dir, work); err != nil {
 			return err
 		}
-		out, err = s.adopt(ctx, dir)
+		out, err = s.installEntries(ctx, dir)
 		return err
 	})
 	return out, err
@@ -117,7 +117,7 @@ func unpackBundle(ctx context.Context, r io.Reader, dir, work string) error {
 }
 
 // installEntries verifies all entries under dir, then moves them into the cache.
-func (s *workshop) adopt(ctx context.Context, dir string) ([]Artifact, error) {
+func (s *session) installEntries(ctx context.Context, dir string) ([]Artifact, error) {
 	dirs, err := filepath.Glob(filepath.Join(dir, "bin", "*", "*"))
 	if err != nil {
 		return nil, err
@@ -135,7 +135,7 @@ func (s *workshop) adopt(ctx context.Context, dir string) ([]Artifact, error) {
 	for _, d := range dirs {
 		to := filepath.Join(s.cache.dir, strings.TrimPrefix(d, dir))
 		if err := replaceDir(d, to); err != nil {
-			return out, onDisk(s.cache.dir, err)
+			return out, explainDiskError(s.cache.dir, err)
 		}
 		a, err := load(to)
 		if err != nil {

@@ -17,7 +17,7 @@ import (
 
 func TestABundleIsAllThatAnotherMachineNeeds(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newFixture(t)
 	a := b.build(Request{Component: "widget"})
 	var bundle bytes.Buffer
 	if err := Export(&bundle, []Artifact{a}); err != nil {
@@ -55,7 +55,7 @@ func TestBundlesWorkWithoutIPv6(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b, p := newBench(t), newPublisher(t)
+			b, p := newFixture(t), newPublisher(t)
 			b.released(p, Release{File: binary, Edits: []Edit{{File: "widgetd", Old: "0.0.0.0:%d", New: "[00::1]:%d"}}})
 			b.builder.Components[0].Edits = []Edit{{File: "cmd/widget/main.go", Old: "println(gear", New: `println("edited", gear`}}
 			b.builder.hasIPv6Loopback = func() bool { return true }
@@ -157,7 +157,7 @@ func TestEditedBundlesAreRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b := &bench{t: t, builder: &Builder{Cache: t.TempDir()}}
+			b := &fixture{t: t, builder: &Builder{Cache: t.TempDir()}}
 			_, err := b.builder.Import(t.Context(), packBundle(t, c.files))
 			if errors.Is(err, ErrBundle) != (c.want != "") || (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
 				t.Errorf("error %v, want %q", err, c.want)

@@ -111,11 +111,11 @@ func (c cache) lockPath(target string) string { return filepath.Join(c.dir, "loc
 
 // lock acquires the lock for a component version and reports progress if it must wait. It also
 // removes temporary files left by a killed holder.
-func (c cache) lock(ctx context.Context, component, version string, m *meter) (*filelock.Lock, error) {
+func (c cache) lock(ctx context.Context, component, version string, m *progressReporter) (*filelock.Lock, error) {
 	target := targetName(component, version)
 	l, err := filelock.Acquire(ctx, c.lockPath(target), func() { m.phase(PhaseWait) })
 	if err != nil {
-		return nil, onDisk(c.dir, err)
+		return nil, explainDiskError(c.dir, err)
 	}
 	// Removal can fail while orphaned compilers still write there. That is harmless, because the
 	// next temporary directory has another name.
@@ -130,19 +130,19 @@ func (c cache) inTemp(component, version string, do func(dir, work string) error
 	parent := filepath.Join(c.dir, "tmp", targetName(component, version))
 	defer os.RemoveAll(parent)
 	if err := os.MkdirAll(parent, 0o755); err != nil {
-		return onDisk(c.dir, err)
+		return explainDiskError(c.dir, err)
 	}
 	temp, err := os.MkdirTemp(parent, "")
 	if err != nil {
-		return onDisk(c.dir, err)
+		return explainDiskError(c.dir, err)
 	}
 	dir, work := filepath.Join(temp, "entry"), filepath.Join(temp, "work")
 	for _, d := range []string{dir, work} {
 		if err := os.Mkdir(d, 0o755); err != nil {
-			return onDisk(c.dir, err)
+			return explainDiskError(c.dir, err)
 		}
 	}
-	return onDisk(c.dir, do(dir, work))
+	return explainDiskError(c.dir, do(dir, work))
 }
 
 // replaceDir renames from to to, removing any damaged entry at to.
@@ -226,7 +226,7 @@ func load(dir string) (Artifact, error) {
 }
 
 // writeManifest records the sizes and digests of the files in dir.
-func seal(dir string, a Artifact, programs []Program) error {
+func writeManifest(dir string, a Artifact, programs []Program) error {
 	for _, p := range programs {
 		rel := filepath.Join("bin", p.Name)
 		digest, size, err := digestFile(filepath.Join(dir, rel))
@@ -297,7 +297,7 @@ func (c cache) sweep(before time.Time) (removed []string, err error) {
 		if statErr != nil || info.ModTime().After(before) {
 			continue
 		}
-		l, lockErr := filelock.Try(c.lockPath(t.Name()))
+		l, lockErr := filelock.TryLock(c.lockPath(t.Name()))
 		if lockErr != nil {
 			return removed, lockErr
 		}

@@ -15,23 +15,23 @@ import (
 type compilation struct {
 	component Component
 	version   string
-	shop      *workshop
-	meter     *meter
+	session   *session
+	meter     *progressReporter
 
-	gocmd *goCommand // set by findGo
-	by    string     // set by compile
+	gocmd     *goCommand // set by findGo
+	goVersion string     // set by compile
 }
 
-func (c *compilation) compiler() string { return c.by }
+func (c *compilation) compiler() string { return c.goVersion }
 
 // findGo locates the go command. Only sources that need Go call it.
-func (c *compilation) begin(ctx context.Context) (err error) {
-	c.gocmd, err = c.shop.golang(ctx)
+func (c *compilation) findGo(ctx context.Context) (err error) {
+	c.gocmd, err = c.session.findGo(ctx)
 	return err
 }
 
 // isCompiled reports whether a kind of source is compiled locally.
-func compiled(kind string) bool {
+func isCompiled(kind string) bool {
 	return kind == FromModule || kind == FromDirectory || kind == FromReckon
 }
 
@@ -63,7 +63,7 @@ func (c *compilation) compile(ctx context.Context, dir string, packages, flags [
 	if err := c.list(ctx, dir, packages, flags, env); err != nil {
 		return c.explain(err)
 	}
-	c.by = c.gocmd.release
+	c.goVersion = c.gocmd.release
 	bin := filepath.Join(out, "bin")
 	if err := os.MkdirAll(bin, 0o755); err != nil {
 		return err
@@ -85,7 +85,7 @@ type download struct{ Dir, GoMod, Zip, Sum, Error string }
 // fetch downloads and verifies a module with the go command. A registry error is returned in
 // m.Error, not as err.
 func (c *compilation) fetch(ctx context.Context, dir, module string) (m download, err error) {
-	err = c.shop.retry(ctx, c.meter, func() error {
+	err = c.session.retry(ctx, c.meter, func() error {
 		m = download{}
 		out, err := c.gocmd.run(ctx, goRun{dir: dir, args: []string{"mod", "download", "-json", module}, line: c.meter.download})
 		if jsonErr := json.Unmarshal(out, &m); jsonErr != nil || m.Error == "" {
@@ -102,7 +102,7 @@ func (c *compilation) fetch(ctx context.Context, dir, module string) (m download
 // runOnline runs a go command that downloads modules, and retries it after transient failures.
 func (c *compilation) runOnline(ctx context.Context, r goRun) (out []byte, err error) {
 	r.line = c.meter.download
-	err = c.shop.retry(ctx, c.meter, func() (err error) {
+	err = c.session.retry(ctx, c.meter, func() (err error) {
 		out, err = c.gocmd.run(ctx, r)
 		return err
 	})

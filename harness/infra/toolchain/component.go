@@ -24,7 +24,7 @@ type Request struct {
 
 	// SkipEdits builds the component without Component.Edits. Use it for pods, which must listen on
 	// all addresses as upstream does.
-	Unedited bool
+	SkipEdits bool
 
 	// ipv4Only excludes programs that listen on the IPv6 loopback address.
 	ipv4Only bool
@@ -83,7 +83,7 @@ func checkVersion(c Component, version string) error {
 
 // packages returns the import paths of the component's main packages.
 func (c Component) packages() []string {
-	if c.Recipe == RecipeOwn && c.Sources == nil {
+	if c.Recipe == RecipeEmbedded && c.Sources == nil {
 		return []string{"reckon.build/" + c.Name}
 	}
 	out := make([]string, len(c.Programs))

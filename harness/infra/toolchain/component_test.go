@@ -9,7 +9,7 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-func TestParseRequestTellsVersionsFromDirectories(t *testing.T) {
+func TestParseRequest(t *testing.T) {
 	t.Parallel()
 	for in, want := range map[string]Request{
 		"etcd":                         {Component: "etcd"},
@@ -97,7 +97,7 @@ func TestLinkerFlagsStateTheVersion(t *testing.T) {
 	}
 }
 
-func TestOfferJoinsListedAndKnownWithoutWhatCannotBeBuilt(t *testing.T) {
+func TestBuildableVersions(t *testing.T) {
 	t.Parallel()
 	listed := []string{"v1.4.1", "v1.7.2", "v1.8.5", "v1.9.0-rc1", "v1.9.0", "v1.9.3", "v1.10.2", "v1.11.0"}
 	for goVer, want := range map[string]string{

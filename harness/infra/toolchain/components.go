@@ -50,7 +50,7 @@ type Component struct {
 
 	// CompileTime is the approximate CPU time to compile the component when Go's build cache holds
 	// only Reckon's own dependencies.
-	Takes time.Duration `json:"-"`
+	CompileTime time.Duration `json:"-"`
 
 	// Tags are build tags.
 	Tags []string `json:",omitempty"`
@@ -69,9 +69,9 @@ type Recipe string
 
 // Recipes for components that do not come from a published release or module.
 const (
-	RecipeOwn    Recipe = "own"         // compiled from sources embedded in Reckon
-	RecipeDebian Recipe = "debian-root" // a root file system of Debian packages
-	RecipeNode   Recipe = "kind-node"   // a kind node image assembled from other components
+	RecipeEmbedded Recipe = "own"         // compiled from sources embedded in Reckon
+	RecipeDebian   Recipe = "debian-root" // a root file system of Debian packages
+	RecipeNode     Recipe = "kind-node"   // a kind node image assembled from other components
 )
 
 // Program is one binary of a component.
@@ -100,11 +100,11 @@ func kubernetes() Component {
 			{Name: "kube-controller-manager", Package: "cmd/kube-controller-manager"},
 			{Name: "kube-scheduler", Package: "cmd/kube-scheduler"},
 		},
-		LDFlags: []string{v + "gitVersion={version}", v + "gitMajor={major}", v + "gitMinor={minor}"},
-		Release: &Release{File: "https://dl.k8s.io/release/{version}/bin/linux/{arch}/{program}", Sums: "{file}.sha256"},
-		Conda:   map[string][]string{"kubernetes-server": {"kube-apiserver", "kube-controller-manager", "kube-scheduler"}},
-		Takes:   40 * time.Minute,
-		Oldest:  "v1.29.4",
+		LDFlags:     []string{v + "gitVersion={version}", v + "gitMajor={major}", v + "gitMinor={minor}"},
+		Release:     &Release{File: "https://dl.k8s.io/release/{version}/bin/linux/{arch}/{program}", Sums: "{file}.sha256"},
+		Conda:       map[string][]string{"kubernetes-server": {"kube-apiserver", "kube-controller-manager", "kube-scheduler"}},
+		CompileTime: 40 * time.Minute,
+		Oldest:      "v1.29.4",
 		Known: []string{
 			"v1.29.4", "v1.29.6", "v1.30.3", "v1.30.4", "v1.30.14", "v1.31.0", "v1.31.4", "v1.31.14", "v1.32.2", "v1.32.3", "v1.32.13",
 			"v1.33.2", "v1.33.4", "v1.33.6", "v1.33.13", "v1.34.0", "v1.34.1", "v1.34.2", "v1.34.3", "v1.34.4",
@@ -128,25 +128,25 @@ func etcd() Component {
 		Name: "etcd", Module: "go.etcd.io/etcd/server/v3", Default: "v3.6.16", Pin: "etcd",
 		Programs: []Program{{Name: "etcd", Package: "."}},
 		Release: &Release{
-			File: "https://github.com/etcd-io/etcd/releases/download/{version}/etcd-{version}-linux-{arch}.tar.gz",
-			In:   "etcd-{version}-linux-{arch}/{program}",
-			Sums: "https://github.com/etcd-io/etcd/releases/download/{version}/SHA256SUMS",
+			File:        "https://github.com/etcd-io/etcd/releases/download/{version}/etcd-{version}-linux-{arch}.tar.gz",
+			ProgramPath: "etcd-{version}-linux-{arch}/{program}",
+			Sums:        "https://github.com/etcd-io/etcd/releases/download/{version}/SHA256SUMS",
 		},
-		Takes:  2 * time.Minute,
-		Oldest: "v3.6.0",
-		Known:  []string{"v3.6.16"},
+		CompileTime: 2 * time.Minute,
+		Oldest:      "v3.6.0",
+		Known:       []string{"v3.6.16"},
 	}
 }
 
 func kwok() Component {
 	return Component{
 		Name: "kwok", Module: "sigs.k8s.io/kwok", Default: "v0.8.0", Pin: "kwok",
-		Programs: []Program{{Name: "kwok", Package: "cmd/kwok"}},
-		Release:  &Release{File: "https://github.com/kubernetes-sigs/kwok/releases/download/{version}/{program}-linux-{arch}"},
-		Assets:   []string{"kustomize/crd/bases/*.yaml", "kustomize/stage/*/*/*.yaml"},
-		Takes:    5 * time.Minute,
-		Oldest:   "v0.6.1",
-		Known:    []string{"v0.8.0"},
+		Programs:    []Program{{Name: "kwok", Package: "cmd/kwok"}},
+		Release:     &Release{File: "https://github.com/kubernetes-sigs/kwok/releases/download/{version}/{program}-linux-{arch}"},
+		Assets:      []string{"kustomize/crd/bases/*.yaml", "kustomize/stage/*/*/*.yaml"},
+		CompileTime: 5 * time.Minute,
+		Oldest:      "v0.6.1",
+		Known:       []string{"v0.8.0"},
 	}
 }
 
@@ -172,17 +172,17 @@ func argoRollouts() Component {
 			Why: "makes health and metrics listen on loopback only",
 		}},
 		Release: &Release{
-			Image: "quay.io/argoproj/argo-rollouts:{version}", In: "bin/{program}",
+			Image: "quay.io/argoproj/argo-rollouts:{version}", ProgramPath: "bin/{program}",
 			// Patch the same constant in the binary, keeping its length.
 			Edits: []Edit{{
 				File: "rollouts-controller", Old: `0.0.0.0:%d`, New: `[00::1]:%d`,
 				Why: "makes health and metrics listen on loopback only",
 			}},
 		},
-		Takes:   10 * time.Minute,
-		Oldest:  "v1.7.1",
-		Known:   []string{"v1.7.1", "v1.7.2", "v1.8.2", "v1.8.3", "v1.8.5", "v1.9.0", "v1.9.2", "v1.9.3", "v1.10.0", "v1.10.1", "v1.10.2"},
-		NeedsGo: map[string]string{"v1.9.3": "1.26.10", "v1.10.0": "1.26.1", "v1.10.1": "1.26.1", "v1.10.2": "1.26.10"},
+		CompileTime: 10 * time.Minute,
+		Oldest:      "v1.7.1",
+		Known:       []string{"v1.7.1", "v1.7.2", "v1.8.2", "v1.8.3", "v1.8.5", "v1.9.0", "v1.9.2", "v1.9.3", "v1.10.0", "v1.10.1", "v1.10.2"},
+		NeedsGo:     map[string]string{"v1.9.3": "1.26.10", "v1.10.0": "1.26.1", "v1.10.1": "1.26.1", "v1.10.2": "1.26.10"},
 	}
 }
 
@@ -196,7 +196,7 @@ func istiod() Component {
 		// Upstream's build tags: STANDARD_TAGS, Makefile.core.mk:237.
 		Tags: []string{"vtprotobuf", "disable_pgv"},
 		Release: &Release{
-			Image: "istio/pilot:{number}", In: "usr/local/bin/{program}", Query: "{number}",
+			Image: "istio/pilot:{number}", ProgramPath: "usr/local/bin/{program}", Query: "{number}",
 			FormerImage: "registry.istio.io/release/pilot:{number}",
 		},
 		LDFlags: []string{v + "buildVersion={version}", v + "buildTag={version}"},
@@ -204,9 +204,9 @@ func istiod() Component {
 			charts + "/base/*.yaml", charts + "/base/files/*", charts + "/base/templates/*",
 			charts + "/istio-control/istio-discovery/*.yaml", charts + "/istio-control/istio-discovery/files/*", charts + "/istio-control/istio-discovery/templates/*",
 		},
-		Takes:  15 * time.Minute,
-		Oldest: "v0.0.0-20260423205519-b01690e6db7d",
-		Known:  []string{"v0.0.0-20260423205519-b01690e6db7d", "v0.0.0-20260826214018-9739e10eb9d7", "v0.0.0-20260827124520-eed52ebb66ad"},
+		CompileTime: 15 * time.Minute,
+		Oldest:      "v0.0.0-20260423205519-b01690e6db7d",
+		Known:       []string{"v0.0.0-20260423205519-b01690e6db7d", "v0.0.0-20260826214018-9739e10eb9d7", "v0.0.0-20260827124520-eed52ebb66ad"},
 	}
 }
 
@@ -217,10 +217,10 @@ const charts = "manifests/charts"
 // under harness that it imports, with Reckon's own dependency versions.
 func traffic() Component {
 	return Component{
-		Name: "traffic", Module: "reckon.dev/reckon/harness", Default: "v1.0.0", Pin: "traffic", Recipe: RecipeOwn,
-		Programs: []Program{{Name: "reckon-traffic", Package: "infra/traffic/reckon-traffic"}},
-		Sources:  harness.Sources(),
-		Takes:    time.Minute,
-		Known:    []string{"v1.0.0"},
+		Name: "traffic", Module: "reckon.dev/reckon/harness", Default: "v1.0.0", Pin: "traffic", Recipe: RecipeEmbedded,
+		Programs:    []Program{{Name: "reckon-traffic", Package: "infra/traffic/reckon-traffic"}},
+		Sources:     harness.Sources(),
+		CompileTime: time.Minute,
+		Known:       []string{"v1.0.0"},
 	}
 }

@@ -26,14 +26,14 @@ var condaClients = []string{"micromamba", "mamba", "conda"}
 type condaSource struct{ compilation }
 
 // Identify uses only the version, because rebuilds of a package contain the same release.
-func (s *condaSource) Identify() (Identity, error) {
-	return Identity{Version: s.version, Kind: FromConda}, nil
+func (s *condaSource) Identify() (SourceIdentity, error) {
+	return SourceIdentity{Version: s.version, Kind: FromConda}, nil
 }
 
 // Make installs the packages into a scratch directory without their dependencies. The programs need
 // only the C library's loader.
 func (s *condaSource) Make(ctx context.Context, dir, work string) (Origin, error) {
-	client, err := findConda(s.shop.env)
+	client, err := findConda(s.session.env)
 	if err != nil {
 		return Origin{}, err
 	}
@@ -86,7 +86,7 @@ func (s *condaSource) install(ctx context.Context, client, prefix string, packag
 	}
 	lines := &lineWriter{}
 	cmd := exec.CommandContext(ctx, client, args...)
-	cmd.Env = s.shop.env
+	cmd.Env = s.session.env
 	cmd.Stdout, cmd.Stderr = lines, lines
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }

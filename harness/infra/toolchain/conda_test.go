@@ -26,9 +26,9 @@ chmod +x "$prefix/bin/widgetd"
 echo '{"fn": "widget-server-1.0.0-h0_0.conda", "sha256": "abc"}' >"$prefix/conda-meta/widget-server-1.0.0-h0_0.json"
 `
 
-func TestProgramsComeOutOfPackages(t *testing.T) {
+func TestCondaSource(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newFixture(t)
 	c := widget()
 	c.Assets, c.Conda = nil, map[string][]string{"widget-server": {"widgetd"}}
 	b.builder.Components, b.builder.From = []Component{c}, []string{FromConda}

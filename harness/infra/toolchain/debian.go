@@ -33,8 +33,8 @@ const debianFormat = 2
 type debianSource struct{ compilation }
 
 // Identify uses the suite and the package names.
-func (s *debianSource) Identify() (Identity, error) {
-	return Identity{Version: s.component.Default, Kind: FromDebian, Inputs: s.inputs()}, nil
+func (s *debianSource) Identify() (SourceIdentity, error) {
+	return SourceIdentity{Version: s.component.Default, Kind: FromDebian, Inputs: s.inputs()}, nil
 }
 
 func (s *debianSource) inputs() []string {
@@ -64,18 +64,18 @@ func (s *debianSource) layers(ctx context.Context, root, dir string) error {
 		return err
 	}
 	tree := image.NewTree()
-	if err := tree.Root(root, unwanted); err != nil {
+	if err := tree.AddRootFS(root, isExcludedFromNode); err != nil {
 		return err
 	}
-	tree.Link("usr/sbin/init", "/usr/lib/systemd/systemd")
-	if _, err := tree.Layer(filepath.Join(assets, rootLayer)); err != nil {
+	tree.AddSymlink("usr/sbin/init", "/usr/lib/systemd/systemd")
+	if _, err := tree.WriteLayer(filepath.Join(assets, rootLayer)); err != nil {
 		return err
 	}
 	firewall := image.NewTree()
-	if err := firewall.Programs(root, firewallPrograms, "usr/lib/*/xtables/*.so", "etc/alternatives/*ip*tables*", "etc/ethertypes", "etc/protocols", "etc/services"); err != nil {
+	if err := firewall.AddPrograms(root, firewallPrograms, "usr/lib/*/xtables/*.so", "etc/alternatives/*ip*tables*", "etc/ethertypes", "etc/protocols", "etc/services"); err != nil {
 		return err
 	}
-	if _, err := firewall.Layer(filepath.Join(assets, firewallLayer)); err != nil {
+	if _, err := firewall.WriteLayer(filepath.Join(assets, firewallLayer)); err != nil {
 		return err
 	}
 	return s.listPackages(ctx, root, filepath.Join(assets, "packages.txt"))
@@ -97,7 +97,7 @@ var firewallPrograms = []string{
 // isExcludedFromNode reports whether a file is left out of the node image: package caches,
 // documentation, build host details, and the services that kind's base image removes
 // (images/base/Dockerfile, v0.33.0) because they are useless in a container or affect the host.
-func unwanted(name string) bool {
+func isExcludedFromNode(name string) bool {
 	for _, pattern := range []string{
 		"dev/*", "proc/*", "sys/*", "run/*", "tmp/*", "debootstrap", "etc/hostname", "etc/resolv.conf", "etc/machine-id",
 		"etc/apt/sources.list", "var/cache/*", "var/lib/apt/lists/*", "var/log/*", "var/lib/dbus/machine-id", "var/lib/dpkg/*-old",

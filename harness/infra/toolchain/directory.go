@@ -26,7 +26,7 @@ type directorySource struct {
 }
 
 // directory returns the source for a request that sets Dir.
-func (s *workshop) directory(job compilation, req Request) ([]Source, error) {
+func (s *session) directory(job compilation, req Request) ([]Source, error) {
 	if req.Version != "" {
 		if err := checkVersion(job.component, req.Version); err != nil {
 			return nil, err
@@ -40,14 +40,14 @@ func (s *workshop) directory(job compilation, req Request) ([]Source, error) {
 }
 
 // Identify hashes the directory.
-func (s *directorySource) Identify() (Identity, error) {
+func (s *directorySource) Identify() (SourceIdentity, error) {
 	var err error
 	if s.hash, err = s.content(); err != nil {
-		return Identity{}, err
+		return SourceIdentity{}, err
 	}
 	s.version = "dir:" + s.hash[:12]
 	s.meter.event.Version = s.version
-	return Identity{Version: s.version, Kind: FromDirectory, Inputs: append([]string{s.hash, s.ldflags()}, s.packages()...)}, nil
+	return SourceIdentity{Version: s.version, Kind: FromDirectory, Inputs: append([]string{s.hash, s.ldflags()}, s.packages()...)}, nil
 }
 
 // ldflags makes the binary report its base release, with the content hash as semver build metadata.
@@ -70,7 +70,7 @@ func (s *directorySource) packages() []string {
 // Make compiles the directory. It fails if the directory changes during the build, because the
 // binary would be cached under the wrong key.
 func (s *directorySource) Make(ctx context.Context, dir, work string) (Origin, error) {
-	if err := s.begin(ctx); err != nil {
+	if err := s.findGo(ctx); err != nil {
 		return Origin{}, err
 	}
 	gomod, err := os.ReadFile(filepath.Join(s.dir, "go.mod"))

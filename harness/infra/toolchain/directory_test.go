@@ -11,7 +11,7 @@ import (
 
 func TestAPatchedDirectoryIsBuiltAndNotTouched(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newFixture(t)
 	dir := t.TempDir()
 	writeFiles(t, dir, widgetFiles("1.24"))
 	before := treeOf(t, dir)
@@ -82,7 +82,7 @@ func TestContentHashChangesWithWhatABuildReads(t *testing.T) {
 
 func TestADirectoryOfAnotherModuleIsRefused(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newFixture(t)
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"go.mod": "module example.test/gadget\n"})
 	_, err := b.builder.Build(t.Context(), Request{Component: "widget", Dir: dir})
@@ -93,7 +93,7 @@ func TestADirectoryOfAnotherModuleIsRefused(t *testing.T) {
 
 func TestADirectoryThatChangesDuringTheBuildIsRefused(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newFixture(t)
 	dir := t.TempDir()
 	writeFiles(t, dir, widgetFiles("1.24"))
 	b.fakeGo("echo '// later' >> " + filepath.Join(dir, "gear", "gear.go"))

@@ -24,10 +24,10 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 )
 
-var widgetImage = Release{Image: "images.example/org/widget:{version}", In: "bin/{program}"}
+var widgetImage = Release{Image: "images.example/org/widget:{version}", ProgramPath: "bin/{program}"}
 
 // downloadOnly publishes the widget on p and disables all other sources.
-func (b *bench) downloadOnly(p *publisher, r Release) {
+func (b *fixture) downloadOnly(p *publisher, r Release) {
 	b.released(p, r)
 	b.builder.From = []string{FromRelease}
 }
@@ -67,7 +67,7 @@ func withStatus(code int) http.HandlerFunc {
 
 func TestTransientFailuresAreRetried(t *testing.T) {
 	t.Parallel()
-	cut := func(w http.ResponseWriter, _ *http.Request) { begun(w); panic(http.ErrAbortHandler) }
+	cut := func(w http.ResponseWriter, _ *http.Request) { startResponse(w); panic(http.ErrAbortHandler) }
 	for name, c := range map[string]struct {
 		fail     http.HandlerFunc
 		failures int32
@@ -83,7 +83,7 @@ func TestTransientFailuresAreRetried(t *testing.T) {
 		for what, part := range map[string]string{"file": "/bin/linux/", "manifest": "/manifests/", "layer": "/blobs/", "module": ".zip"} {
 			t.Run(name+"/"+what, func(t *testing.T) {
 				t.Parallel()
-				b, p := newBench(t), newPublisher(t)
+				b, p := newFixture(t), newPublisher(t)
 				p.push(t, "org/widget:v1.0.0")
 				p.files[binaryAt] = text(program)
 				if what == "manifest" || what == "layer" {
@@ -124,13 +124,13 @@ func TestRetryWaits(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			var waits []string
-			m := newMeter(ProgressFunc(func(e Event) {
+			m := newProgressReporter(ProgressFunc(func(e BuildEvent) {
 				_, wait, _ := strings.Cut(e.Item, "retrying in ")
 				if waits = append(waits, wait); len(waits) == len(c.want) {
 					cancel()
 				}
 			}), "widget", "v1.0.0")
-			s := &workshop{builder: &Builder{Backoff: time.Millisecond}}
+			s := &session{builder: &Builder{Backoff: time.Millisecond}}
 			err := s.retry(ctx, m, func() error {
 				return newStatusError("file", &http.Response{StatusCode: http.StatusTooManyRequests, Header: http.Header{"Retry-After": {c.retryAfter}}})
 			})
@@ -149,7 +149,7 @@ func TestPublicImageIsPulledDespiteBrokenLogin(t *testing.T) {
 		"expired login":             `{"auths": {%q: {"auth": "` + expired + `"}}}`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			b, p := newBench(t), newPublisher(t)
+			b, p := newFixture(t), newPublisher(t)
 			p.push(t, "org/widget:v1.0.0")
 			b.downloadOnly(p, widgetImage)
 			registry := p.proxy(t)
@@ -160,7 +160,7 @@ func TestPublicImageIsPulledDespiteBrokenLogin(t *testing.T) {
 				}
 				registry.ServeHTTP(w, r)
 			}))
-			b.builder.Mirrors[1].At = mirror
+			b.builder.Mirrors[1].Location = mirror
 			dir := t.TempDir()
 			writeFiles(t, dir, map[string]string{"config.json": fmt.Sprintf(config, strings.TrimPrefix(mirror, "http://"))})
 			t.Setenv("DOCKER_CONFIG", dir)
@@ -203,9 +203,9 @@ func TestImageDigestsAreKeptPerArchitecture(t *testing.T) {
 	t.Parallel()
 	p := newPublisher(t)
 	p.pushIndex(t)
-	s := &workshop{cache: cache{t.TempDir()}, mirrors: []Mirror{{"images.example", p.url}}, builder: &Builder{}}
+	s := &session{cache: cache{t.TempDir()}, mirrors: []Mirror{{"images.example", p.url}}, builder: &Builder{}}
 	pull := func(tag, arch string) (string, error) {
-		f := s.fetcher(newMeter(nil, "widget", ""))
+		f := s.fetcher(newProgressReporter(nil, "widget", ""))
 		f.platform = v1.Platform{OS: "linux", Architecture: arch}
 		return f.fromImage(t.Context(), "images.example/org/widget:"+tag, "bin/widgetd", filepath.Join(t.TempDir(), "widgetd"))
 	}
@@ -268,7 +268,7 @@ func TestModuleProxies(t *testing.T) {
 
 func TestWithoutGoATagIsResolvedByTheFirstProxyThatHasIt(t *testing.T) {
 	t.Parallel()
-	b, p := newBench(t), newPublisher(t)
+	b, p := newFixture(t), newPublisher(t)
 	b.downloadOnly(p, Release{File: binary, Query: "{number}"})
 	b.builder.Go = filepath.Join(t.TempDir(), "go")
 	p.files[binaryAt] = text(program)
@@ -293,7 +293,7 @@ func wantManifests(t *testing.T, a Artifact) {
 
 func TestDownloadDoesNotNeedTheModulesGoVersion(t *testing.T) {
 	t.Parallel()
-	b, p := newBench(t), newPublisher(t)
+	b, p := newFixture(t), newPublisher(t)
 	b.downloadOnly(p, Release{File: binary})
 	p.files[strings.Replace(binaryAt, "v1.0.0", "v1.1.0", 1)] = text(program)
 	// The cache may be inside a module that requires a newer Go, too.

@@ -21,19 +21,19 @@ var own embed.FS
 
 // ignoreBuildTag starts embedded sources that import modules outside Reckon's go.mod. It hides them
 // from Reckon's own build and is stripped when they are extracted.
-const notOurs = "//go:build ignore\n"
+const ignoreBuildTag = "//go:build ignore\n"
 
 // embeddedSource compiles a program whose sources are embedded in Reckon. Any dependencies come
 // from the component's pin.
-type ownSource struct{ compilation }
+type embeddedSource struct{ compilation }
 
 // Identify hashes the sources and the pin.
-func (s *ownSource) Identify() (Identity, error) {
+func (s *embeddedSource) Identify() (SourceIdentity, error) {
 	sum, err := s.hash()
-	return Identity{Version: s.version, Kind: FromReckon, Inputs: []string{sum}}, err
+	return SourceIdentity{Version: s.version, Kind: FromReckon, Inputs: []string{sum}}, err
 }
 
-func (s *ownSource) hash() (string, error) {
+func (s *embeddedSource) hash() (string, error) {
 	p, err := s.pin()
 	if err != nil {
 		return "", err
@@ -47,7 +47,7 @@ func (s *ownSource) hash() (string, error) {
 	return hex.EncodeToString(h.Sum(nil)), err
 }
 
-func (s *ownSource) pin() (pin, error) {
+func (s *embeddedSource) pin() (pin, error) {
 	if s.component.Pin != "" {
 		return committedPin(s.component.Pin)
 	}
@@ -55,8 +55,8 @@ func (s *ownSource) pin() (pin, error) {
 }
 
 // Make writes the sources out and compiles them.
-func (s *ownSource) Make(ctx context.Context, dir, work string) (Origin, error) {
-	if err := s.begin(ctx); err != nil {
+func (s *embeddedSource) Make(ctx context.Context, dir, work string) (Origin, error) {
+	if err := s.findGo(ctx); err != nil {
 		return Origin{}, err
 	}
 	p, err := s.pin()
@@ -75,7 +75,7 @@ func (s *ownSource) Make(ctx context.Context, dir, work string) (Origin, error) 
 		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 			return err
 		}
-		return os.WriteFile(file, bytes.TrimPrefix(text, []byte(notOurs)), 0o644)
+		return os.WriteFile(file, bytes.TrimPrefix(text, []byte(ignoreBuildTag)), 0o644)
 	})
 	if err != nil {
 		return Origin{}, err
@@ -90,7 +90,7 @@ func (s *ownSource) Make(ctx context.Context, dir, work string) (Origin, error) 
 }
 
 // each calls do for every source file, in lexical order.
-func (s *ownSource) each(do func(name string, text []byte) error) error {
+func (s *embeddedSource) each(do func(name string, text []byte) error) error {
 	files := s.component.Sources
 	if files == nil {
 		var err error

@@ -17,7 +17,7 @@ import (
 const checkout = "../../.."
 
 // Images must be compiled with the same dependency versions that Reckon's tests use.
-func TestThePinOfOurOwnSourcesHasReckonsVersions(t *testing.T) {
+func TestEmbeddedPinMatchesGoMod(t *testing.T) {
 	t.Parallel()
 	raw, err := os.ReadFile(filepath.Join(checkout, "go.mod"))
 	if err != nil {
@@ -55,7 +55,7 @@ func TestThePinOfOurOwnSourcesHasReckonsVersions(t *testing.T) {
 }
 
 // TestEmbeddedSourcesAreComplete resolves each program's imports using only the embedded sources.
-func TestOurOwnSourcesAreWholeAndAsInTheRepository(t *testing.T) {
+func TestEmbeddedSourcesAreComplete(t *testing.T) {
 	t.Parallel()
 	for _, c := range Catalogue() {
 		if c.Sources == nil {

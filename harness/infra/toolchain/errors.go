@@ -96,7 +96,7 @@ func classify(output string) error {
 func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
 
 // explainDiskError wraps ENOSPC and EDQUOT in ErrNoSpace and returns other errors unchanged.
-func onDisk(cache string, err error) error {
+func explainDiskError(cache string, err error) error {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		return fmt.Errorf("%w for the build cache %s: %w", ErrNoSpace, cache, err)
 	}

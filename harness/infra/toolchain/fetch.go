@@ -28,15 +28,15 @@ type fetcher struct {
 	cache   cache
 	mirrors []Mirror
 	client  *http.Client
-	meter   *meter
+	meter   *progressReporter
 	// platform selects the image from a multi-platform index.
 	platform v1.Platform
 	// retry repeats a download after transient failures.
 	retry func(ctx context.Context, download func() error) error
 }
 
-func (s *workshop) fetcher(m *meter) *fetcher {
-	client := &http.Client{Transport: wary{cmp.Or(s.builder.Patience, 20*time.Second)}}
+func (s *session) fetcher(m *progressReporter) *fetcher {
+	client := &http.Client{Transport: guardedTransport{cmp.Or(s.builder.IdleTimeout, 20*time.Second)}}
 	return &fetcher{
 		cache: s.cache, mirrors: s.mirrors, client: client, meter: m,
 		platform: v1.Platform{OS: runtime.GOOS, Architecture: runtime.GOARCH},
@@ -48,13 +48,13 @@ func (s *workshop) fetcher(m *meter) *fetcher {
 // the URL of published digests, or empty. A new digest is stored only if use succeeds. Otherwise
 // the digest of an error page would block the real file forever.
 func (f *fetcher) file(ctx context.Context, url, sums, to string, use func(file string) error) (digest string, err error) {
-	known, err := f.known(url)
+	known, err := f.knownDigest(url)
 	if err != nil {
 		return "", err
 	}
 	want := known
 	if want.digest == "" && sums != "" {
-		if want, err = f.published(ctx, sums, path.Base(url)); err != nil {
+		if want, err = f.publishedDigest(ctx, sums, path.Base(url)); err != nil {
 			return "", err
 		}
 	}
@@ -65,7 +65,7 @@ func (f *fetcher) file(ctx context.Context, url, sums, to string, use func(file 
 	if err != nil {
 		return "", err
 	}
-	at := public(f.mirrored(url))
+	at := redactLogin(f.mirrored(url))
 	if err := want.check(at, digest); err != nil {
 		return "", err
 	}
@@ -107,19 +107,19 @@ const (
 )
 
 // expectedDigest is a SHA-256 and where it came from. The zero value accepts any digest.
-type expectation struct{ digest, by string }
+type expectedDigest struct{ digest, source string }
 
-func (e expectation) check(at, digest string) error {
+func (e expectedDigest) check(at, digest string) error {
 	if e.digest == "" || e.digest == digest {
 		return nil
 	}
-	return fmt.Errorf("%w: %s has SHA-256 %s, expected %s as %s has it", ErrChecksum, at, digest, e.digest, e.by)
+	return fmt.Errorf("%w: %s has SHA-256 %s, expected %s as %s has it", ErrChecksum, at, digest, e.digest, e.source)
 }
 
 // get downloads url to the writer to, and fails if the body exceeds limit bytes.
 func (f *fetcher) get(ctx context.Context, url string, limit int64, to io.Writer) error {
 	url = f.mirrored(url)
-	at := public(url)
+	at := redactLogin(url)
 	f.meter.send(PhaseDownload, 0, 0, at)
 	unreached := func(err error) error {
 		return fmt.Errorf("%s cannot be had: %w", at, cmp.Or(errors.Unwrap(err), err)) // the outer error repeats the URL
@@ -150,52 +150,52 @@ var sha256sum = regexp.MustCompile(`^[0-9a-f]{64}$`)
 
 // publishedDigest downloads the digest of the named file. url holds either a bare digest or
 // sha256sum output.
-func (f *fetcher) published(ctx context.Context, url, name string) (expectation, error) {
+func (f *fetcher) publishedDigest(ctx context.Context, url, name string) (expectedDigest, error) {
 	text, err := f.read(ctx, url)
 	if err != nil {
-		return expectation{}, err
+		return expectedDigest{}, err
 	}
-	at := public(f.mirrored(url))
+	at := redactLogin(f.mirrored(url))
 	for line := range strings.Lines(string(text)) {
 		fields := strings.Fields(line)
 		if len(fields) == 0 || !sha256sum.MatchString(fields[0]) {
 			continue
 		}
 		if len(fields) == 1 || strings.TrimPrefix(fields[1], "*") == name {
-			return expectation{fields[0], at}, nil
+			return expectedDigest{fields[0], at}, nil
 		}
 	}
-	return expectation{}, fmt.Errorf("%w: %s has no SHA-256 of %s", ErrChecksum, at, name)
+	return expectedDigest{}, fmt.Errorf("%w: %s has no SHA-256 of %s", ErrChecksum, at, name)
 }
 
 // pinnedDigests lists the digests of the releases that the shipped drills use, in sha256sum format
 // with URLs as file names. "make digests" generates it.
 //
 //go:embed pins/releases.sha256
-var released string
+var pinnedDigests string
 
 // digests returns the path of the file that stores the digests of earlier downloads.
 func (c cache) digests() string { return filepath.Join(c.dir, "releases.sha256") }
 
 // knownDigest returns the pinned or previously stored digest of url, if any.
-func (f *fetcher) known(url string) (expectation, error) {
+func (f *fetcher) knownDigest(url string) (expectedDigest, error) {
 	kept, err := os.ReadFile(f.cache.digests())
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return expectation{}, err
+		return expectedDigest{}, err
 	}
-	for _, list := range []struct{ lines, by string }{{released, "this reckon"}, {string(kept), f.cache.digests()}} {
+	for _, list := range []struct{ lines, by string }{{pinnedDigests, "this reckon"}, {string(kept), f.cache.digests()}} {
 		for line := range strings.Lines(list.lines) {
-			if digest, of, ok := strings.Cut(strings.TrimSpace(line), "  "); ok && of == public(url) {
-				return expectation{digest, list.by}, nil
+			if digest, of, ok := strings.Cut(strings.TrimSpace(line), "  "); ok && of == redactLogin(url) {
+				return expectedDigest{digest, list.by}, nil
 			}
 		}
 	}
-	return expectation{}, nil
+	return expectedDigest{}, nil
 }
 
 // announce reports a digest that is trusted on first use.
 func (f *fetcher) announce(url, digest string) {
-	f.meter.say(PhaseTrusted, public(url)+"@sha256:"+digest)
+	f.meter.message(PhaseTrustOnFirstUse, redactLogin(url)+"@sha256:"+digest)
 }
 
 // remember stores the digest that later downloads of url must match. Each line is one write, so
@@ -205,6 +205,6 @@ func (f *fetcher) remember(url, digest string) error {
 	if err != nil {
 		return err
 	}
-	_, err = kept.WriteString(digest + "  " + public(url) + "\n")
+	_, err = kept.WriteString(digest + "  " + redactLogin(url) + "\n")
 	return errors.Join(err, kept.Close())
 }

@@ -19,7 +19,7 @@ import (
 const widgetModule = "example.test/widget"
 
 // fixture is a module proxy on disk with one small component, and a Builder for it.
-type bench struct {
+type fixture struct {
 	t       *testing.T
 	proxy   string
 	builder *Builder
@@ -28,10 +28,10 @@ type bench struct {
 
 // newFixture publishes widget v1.0.0 (builds), v1.1.0 (needs a future Go), v1.2.0 (does not
 // compile) and v1.3.0 (has no assets).
-func newBench(t *testing.T) *bench {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	root := t.TempDir()
-	b := &bench{t: t, proxy: filepath.Join(root, "proxy"), events: &recorder{}}
+	b := &fixture{t: t, proxy: filepath.Join(root, "proxy"), events: &recorder{}}
 	b.publish("v1.0.0", widgetFiles("1.24"))
 	b.publish("v1.1.0", widgetFiles("1.999"))
 	broken := widgetFiles("1.24")
@@ -78,7 +78,7 @@ func widgetFiles(goLine string) map[string]string {
 }
 
 // publish adds a version to the registry.
-func (b *bench) publish(version string, files map[string]string) {
+func (b *fixture) publish(version string, files map[string]string) {
 	b.t.Helper()
 	dir := filepath.Join(b.proxy, widgetModule, "@v")
 	src := b.t.TempDir()
@@ -105,7 +105,7 @@ func (b *bench) publish(version string, files map[string]string) {
 }
 
 // build builds a component and fails the test on an error.
-func (b *bench) build(req Request) Artifact {
+func (b *fixture) build(req Request) Artifact {
 	b.t.Helper()
 	a, err := b.builder.Build(b.t.Context(), req)
 	if err != nil {
@@ -116,7 +116,7 @@ func (b *bench) build(req Request) Artifact {
 
 // fakeGo replaces the go command with a script that runs onBuild before `go build`. $GO is the real
 // go command.
-func (b *bench) fakeGo(onBuild string) {
+func (b *fixture) fakeGo(onBuild string) {
 	b.t.Helper()
 	real, err := exec.LookPath("go")
 	if err != nil {
@@ -131,7 +131,7 @@ func (b *bench) fakeGo(onBuild string) {
 }
 
 // leftovers lists what is in the cache's tmp directory.
-func (b *bench) leftovers() []string {
+func (b *fixture) leftovers() []string {
 	var out []string
 	targets, _ := os.ReadDir(filepath.Join(b.builder.Cache, "tmp"))
 	for _, t := range targets {
@@ -140,7 +140,7 @@ func (b *bench) leftovers() []string {
 	return out
 }
 
-func (b *bench) noLeftovers() {
+func (b *fixture) noLeftovers() {
 	b.t.Helper()
 	if left := b.leftovers(); len(left) > 0 {
 		b.t.Errorf("left in tmp: %v", left)
@@ -173,11 +173,11 @@ func writeFiles(t *testing.T, dir string, files map[string]string) {
 // recorder is a Progress that stores all events.
 type recorder struct {
 	mu     sync.Mutex
-	events []Event
-	on     func(Event)
+	events []BuildEvent
+	on     func(BuildEvent)
 }
 
-func (r *recorder) Update(e Event) {
+func (r *recorder) Update(e BuildEvent) {
 	r.mu.Lock()
 	r.events = append(r.events, e)
 	on := r.on
@@ -188,10 +188,10 @@ func (r *recorder) Update(e Event) {
 }
 
 // phases returns the reported phases without consecutive duplicates.
-func (r *recorder) phases() []Phase {
+func (r *recorder) phases() []BuildPhase {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	var out []Phase
+	var out []BuildPhase
 	for _, e := range r.events {
 		if len(out) == 0 || out[len(out)-1] != e.Phase {
 			out = append(out, e.Phase)
@@ -200,7 +200,7 @@ func (r *recorder) phases() []Phase {
 	return out
 }
 
-func (r *recorder) count(p Phase) (n int) {
+func (r *recorder) count(p BuildPhase) (n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, e := range r.events {

@@ -28,7 +28,7 @@ type goCommand struct {
 }
 
 // compilerGOGC reduces compile time by about 10 %. The user's own GOGC overrides it.
-const lazyCollector = "GOGC=400"
+const compilerGOGC = "GOGC=400"
 
 // newGoCommand locates the go command and overrides the variables that affect build output. It
 // keeps the user's registry, checksum and proxy settings.
@@ -37,7 +37,7 @@ func newGoCommand(path string, env []string) (*goCommand, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoGo, err)
 	}
-	return &goCommand{path: found, toolchain: lookup(env, "GOTOOLCHAIN"), env: append(append([]string{lazyCollector}, env...),
+	return &goCommand{path: found, toolchain: lookup(env, "GOTOOLCHAIN"), env: append(append([]string{compilerGOGC}, env...),
 		"CGO_ENABLED=0",
 		"GOOS="+runtime.GOOS,
 		"GOARCH="+runtime.GOARCH,

@@ -33,7 +33,7 @@ func (c *compilation) requireGo(ctx context.Context, gomod []byte) error {
 	number := strings.TrimPrefix(need, "go")
 	c.meter.phase(PhaseResolve)
 	var newer *goCommand
-	err := c.shop.retry(ctx, c.meter, func() (err error) {
+	err := c.session.retry(ctx, c.meter, func() (err error) {
 		newer, err = c.gocmd.switchTo(ctx, laterGo(need, ownGo))
 		return err
 	})

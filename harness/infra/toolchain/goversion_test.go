@@ -36,7 +36,7 @@ func TestOldGoSwitchesToolchainsIfAllowed(t *testing.T) {
 	} {
 		t.Run(setting, func(t *testing.T) {
 			t.Parallel()
-			b := newBench(t)
+			b := newFixture(t)
 			b.builder.Go = filepath.Join(t.TempDir(), "go")
 			if err := os.WriteFile(b.builder.Go, []byte(oldGo), 0o755); err != nil {
 				t.Fatal(err)

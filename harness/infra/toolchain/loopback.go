@@ -18,7 +18,7 @@ func (c Component) releaseNeedsIPv6() bool { return c.Release != nil && len(c.Ed
 // NeedsIPv6 reports whether the programs only run on machines that have the address ::1.
 func (a Artifact) NeedsIPv6() bool { return a.Origin.Kind == FromRelease && len(a.Origin.Edits) > 0 }
 
-func (s *workshop) hasIPv6Loopback() bool {
+func (s *session) hasIPv6Loopback() bool {
 	if probe := s.builder.hasIPv6Loopback; probe != nil {
 		return probe()
 	}
@@ -29,7 +29,7 @@ func (s *workshop) hasIPv6Loopback() bool {
 // BuildPortable is Build for a component that will run on another machine. It prefers a variant
 // that needs no IPv6, and settles for a download only if compiling is not allowed or fails.
 func (b *Builder) BuildPortable(ctx context.Context, req Request) (Artifact, error) {
-	s, err := b.workshop()
+	s, err := b.newSession()
 	if err != nil {
 		return Artifact{}, err
 	}
@@ -40,7 +40,7 @@ func (b *Builder) BuildPortable(ctx context.Context, req Request) (Artifact, err
 		if err == nil || ctx.Err() != nil || req.Dir != "" || !s.allows(FromRelease) {
 			return a, err
 		}
-		newMeter(b.Progress, c.Name, cmp.Or(req.Version, c.Default)).say(PhasePassed, FromModule+": "+oneLine(err.Error()))
+		newProgressReporter(b.Progress, c.Name, cmp.Or(req.Version, c.Default)).message(PhaseFallback, FromModule+": "+oneLine(err.Error()))
 	}
 	return b.Build(ctx, req)
 }

@@ -10,21 +10,21 @@ import (
 
 // Mirror redirects downloads from Host to a Location with the same layout.
 type Mirror struct {
-	Host string // dl.k8s.io
-	At   string // https://mirror.example/k8s, or for images registry.example/quay
+	Host     string // dl.k8s.io
+	Location string // https://mirror.example/k8s, or for images registry.example/quay
 }
 
 // mirrorLocation matches a host with an optional scheme, login, port and path. The default scheme
 // is https.
-var place = regexp.MustCompile(`^(https?://)?([^/@]+@)?([\w.-]+|\[[\w:]+\])(:\d+)?(/[^;]*)?$`)
+var mirrorLocation = regexp.MustCompile(`^(https?://)?([^/@]+@)?([\w.-]+|\[[\w:]+\])(:\d+)?(/[^;]*)?$`)
 
 // ParseMirrors parses HOST=LOCATION pairs separated by commas or spaces.
 func ParseMirrors(s string) ([]Mirror, error) {
 	var out []Mirror
 	for f := range strings.FieldsFuncSeq(s, func(r rune) bool { return r == ',' || r == ' ' || r == '\n' }) {
 		host, at, ok := strings.Cut(f, "=")
-		if !ok || host == "" || strings.Contains(host, "/") || !place.MatchString(at) {
-			return nil, fmt.Errorf("%q is no mirror: expected HOST=PLACE, as in dl.k8s.io=https://mirror.example/k8s", public(f))
+		if !ok || host == "" || strings.Contains(host, "/") || !mirrorLocation.MatchString(at) {
+			return nil, fmt.Errorf("%q is no mirror: expected HOST=PLACE, as in dl.k8s.io=https://mirror.example/k8s", redactLogin(f))
 		}
 		out = append(out, Mirror{host, strings.TrimSuffix(at, "/")})
 	}
@@ -41,15 +41,15 @@ func (f *fetcher) mirrored(url string) string {
 	onDockerHub := scheme == "" && !strings.ContainsAny(host, ".:") && host != "localhost"
 	for _, m := range f.mirrors {
 		if onDockerHub && isDockerHub(m.Host) {
-			return m.At + "/" + url
+			return m.Location + "/" + url
 		}
 		if m.Host != host {
 			continue
 		}
-		if scheme == "" || strings.Contains(m.At, "://") {
-			return m.At + "/" + rest
+		if scheme == "" || strings.Contains(m.Location, "://") {
+			return m.Location + "/" + rest
 		}
-		return scheme + "://" + m.At + "/" + rest
+		return scheme + "://" + m.Location + "/" + rest
 	}
 	return url
 }
@@ -73,4 +73,4 @@ func (f *fetcher) imageOf(r *Release) string {
 var login = regexp.MustCompile(`^([^/:=]*=)?(\w+://)?([^/]+)@`)
 
 // redactLogin removes the credentials from an address, so that it is safe to print or store.
-func public(at string) string { return login.ReplaceAllString(at, "$1$2") }
+func redactLogin(at string) string { return login.ReplaceAllString(at, "$1$2") }

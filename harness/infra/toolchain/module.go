@@ -21,8 +21,8 @@ type moduleSource struct{ compilation }
 
 // Identify uses the version, and for the default version also the committed pin. Dependencies of
 // other versions are resolved at build time.
-func (s *moduleSource) Identify() (Identity, error) {
-	id := Identity{Version: s.version, Kind: FromModule, Inputs: s.component.packages()}
+func (s *moduleSource) Identify() (SourceIdentity, error) {
+	id := SourceIdentity{Version: s.version, Kind: FromModule, Inputs: s.component.packages()}
 	if !s.pinned() {
 		return id, nil
 	}
@@ -38,7 +38,7 @@ func (s *moduleSource) pinned() bool {
 // Make compiles in a copy of the pin and takes the assets from the module
 // cache, which the build has just filled.
 func (s *moduleSource) Make(ctx context.Context, dir, work string) (Origin, error) {
-	if err := s.begin(ctx); err != nil {
+	if err := s.findGo(ctx); err != nil {
 		return Origin{}, err
 	}
 	p, err := s.findPin(ctx, filepath.Join(work, "pin"))
@@ -74,7 +74,7 @@ func (s *moduleSource) Make(ctx context.Context, dir, work string) (Origin, erro
 // replaceByCopy points the build module at a patched copy of the component's module. The copy has
 // the same requirements, so the pin remains valid.
 func (s *moduleSource) replaceByCopy(build, root, dir string) error {
-	if err := s.copied(root, dir); err != nil {
+	if err := s.copyEdited(root, dir); err != nil {
 		return err
 	}
 	file := filepath.Join(build, "go.mod")
@@ -115,7 +115,7 @@ func (s *moduleSource) findPin(ctx context.Context, temp string) (pin, error) {
 	}
 	// The set of programs determines which modules go.sum must list.
 	programs := sha256.Sum256([]byte(strings.Join(s.component.packages(), " ")))
-	dir := s.shop.cache.pinDir(s.component.Name, s.version, fmt.Sprintf("%x", programs[:4]))
+	dir := s.session.cache.pinDir(s.component.Name, s.version, fmt.Sprintf("%x", programs[:4]))
 	if p, err := readPin(dir); !errors.Is(err, fs.ErrNotExist) {
 		return p, err
 	}
@@ -194,7 +194,7 @@ func (s *moduleSource) versionError(kind error, reason string) *VersionError {
 // withVersions adds the list of available versions to a VersionError.
 func (s *moduleSource) withVersions(ctx context.Context, err error) error {
 	if e, ok := errors.AsType[*VersionError](err); ok {
-		e.Available, _ = s.shop.available(ctx, s.component)
+		e.Available, _ = s.session.available(ctx, s.component)
 	}
 	return err
 }

@@ -36,8 +36,8 @@ func moduleProxies(goproxy string) []string {
 // moduleByProxy downloads the module's archive without the go command, from the first proxy that
 // has it. It returns the archive's path and checksum.
 func (s *releaseSource) moduleByProxy(ctx context.Context, f *fetcher, query, work string) (archive, sum string, err error) {
-	goproxy := lookup(s.shop.env, "GOPROXY")
-	err = fmt.Errorf("%w, and GOPROXY=%s names no module proxy; unset it, or import a bundle", ErrNoGo, public(goproxy))
+	goproxy := lookup(s.session.env, "GOPROXY")
+	err = fmt.Errorf("%w, and GOPROXY=%s names no module proxy; unset it, or import a bundle", ErrNoGo, redactLogin(goproxy))
 	archive = filepath.Join(work, "module.zip")
 	for _, proxy := range moduleProxies(goproxy) {
 		if sum, err = s.downloadModule(ctx, f, proxy, query, archive); err == nil || ctx.Err() != nil {
@@ -85,7 +85,7 @@ func resolveVersion(ctx context.Context, f *fetcher, base, query string) (string
 	}
 	var info struct{ Version string }
 	if err := json.Unmarshal(text, &info); err != nil || info.Version == "" || module.CanonicalVersion(info.Version) != info.Version {
-		return "", fmt.Errorf("%s does not name a module version: %.80q", public(url), bytes.TrimSpace(text))
+		return "", fmt.Errorf("%s does not name a module version: %.80q", redactLogin(url), bytes.TrimSpace(text))
 	}
 	return info.Version, nil
 }

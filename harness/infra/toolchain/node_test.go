@@ -15,9 +15,9 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain/image"
 )
 
-func TestProgramsOfOursAreCompiledFromWhatTheBinaryCarries(t *testing.T) {
+func TestEmbeddedSourcesCompile(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newFixture(t)
 	b.builder.Components = []Component{pause()}
 	a := b.build(Request{Component: "pause"})
 	path, err := a.Path("pause")
@@ -38,9 +38,9 @@ func TestProgramsOfOursAreCompiledFromWhatTheBinaryCarries(t *testing.T) {
 	b.noLeftovers()
 }
 
-func TestANodeOfAVersionThatThereIsNotCostsNoBuild(t *testing.T) {
+func TestUnknownNodeVersionFailsEarly(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newFixture(t)
 	b.builder.Components = Catalogue()
 	_, err := b.builder.Build(t.Context(), Request{Component: "kind-node", Version: "v9.9.9"})
 	if !errors.Is(err, ErrVersionUnavailable) || !strings.Contains(err.Error(), "kubernetes v9.9.9") {
@@ -49,14 +49,14 @@ func TestANodeOfAVersionThatThereIsNotCostsNoBuild(t *testing.T) {
 	b.noLeftovers()
 }
 
-func TestUnwantedFilesOfTheRootFileSystem(t *testing.T) {
+func TestFilesExcludedFromNode(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]bool{
 		"etc/resolv.conf": true, "etc/hostname": true, "usr/share/doc/bash": true, "proc/1": true, "var/lib/apt/lists/x": true,
 		"etc/systemd/system/multi-user.target.wants/remote-fs.target": true, "usr/lib/systemd/system/sockets.target.wants/systemd-udevd-kernel.socket": true,
 		"proc": false, "etc/passwd": false, "usr/lib/systemd/system/sockets.target.wants/dbus.socket": false, "usr/lib/systemd/systemd": false,
 	} {
-		if got := unwanted(name); got != want {
+		if got := isExcludedFromNode(name); got != want {
 			t.Errorf("%s: %t, want %t", name, got, want)
 		}
 	}
@@ -83,7 +83,7 @@ func TestEveryImageOfANodeIsMadeOfAPartThatHasItsProgram(t *testing.T) {
 	}
 }
 
-func TestTheNameOfAnImageSaysWhatItIs(t *testing.T) {
+func TestRepositoryName(t *testing.T) {
 	t.Parallel()
 	for ref, want := range map[string]string{
 		"registry.k8s.io/kube-apiserver:v1.37.2": "kube-apiserver", "registry.k8s.io/coredns/coredns:v1.14.6": "coredns",
@@ -96,7 +96,7 @@ func TestTheNameOfAnImageSaysWhatItIs(t *testing.T) {
 }
 
 // The node image files must match the kind library that creates the clusters.
-func TestKindsFilesAreOfTheVersionOfItsLibrary(t *testing.T) {
+func TestKindFilesMatchLibraryVersion(t *testing.T) {
 	t.Parallel()
 	raw, err := os.ReadFile("../../../go.mod")
 	if err != nil {
@@ -117,8 +117,8 @@ func TestImagesOfAnEntryAreCheckedWhenItIsLoaded(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	tree := image.NewTree()
-	tree.Data("hello", 0o644, []byte("hello"))
-	layer, err := tree.Layer(filepath.Join(t.TempDir(), "layer.tar"))
+	tree.AddData("hello", 0o644, []byte("hello"))
+	layer, err := tree.WriteLayer(filepath.Join(t.TempDir(), "layer.tar"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -129,7 +129,7 @@ func TestImagesOfAnEntryAreCheckedWhenItIsLoaded(t *testing.T) {
 	if err := writeImages(dir, map[string]v1.Image{"localhost/reckon/hello:v1": img}); err != nil {
 		t.Fatal(err)
 	}
-	if err := seal(dir, Artifact{Component: "hello", Version: "v1", Key: sha("hello")}, nil); err != nil {
+	if err := writeManifest(dir, Artifact{Component: "hello", Version: "v1", Key: sha("hello")}, nil); err != nil {
 		t.Fatal(err)
 	}
 	a, err := load(dir)
@@ -146,7 +146,7 @@ func TestImagesOfAnEntryAreCheckedWhenItIsLoaded(t *testing.T) {
 
 func TestAnImageOfProgramsIsMadeOnceAndItsDigestFollowsThem(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newFixture(t)
 	a := b.build(Request{Component: "widget"})
 	first, err := b.builder.Image(t.Context(), a, ImageSpec{User: "65532"})
 	if err != nil {

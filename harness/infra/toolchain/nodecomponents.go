@@ -75,7 +75,7 @@ func cniPlugins() Component {
 
 func coreDNS() Component {
 	return Component{
-		Name: "coredns", Module: "github.com/coredns/coredns", Default: "v1.14.3", Pin: "coredns", Recipe: RecipeOwn,
+		Name: "coredns", Module: "github.com/coredns/coredns", Default: "v1.14.3", Pin: "coredns", Recipe: RecipeEmbedded,
 		Programs: []Program{{Name: "coredns", Package: "."}},
 		Known:    []string{"v1.14.3"},
 	}
@@ -102,7 +102,7 @@ func kind() Component {
 
 func pause() Component {
 	return Component{
-		Name: "pause", Module: "reckon.build/pause", Default: "v1.0.0", Recipe: RecipeOwn,
+		Name: "pause", Module: "reckon.build/pause", Default: "v1.0.0", Recipe: RecipeEmbedded,
 		Programs: []Program{{Name: "pause", Package: "."}},
 		Known:    []string{"v1.0.0"},
 	}

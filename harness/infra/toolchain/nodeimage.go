@@ -48,24 +48,24 @@ func (s *nodeSource) nodeParts() []string {
 func (s *nodeSource) debianRuntime() bool { return semver.Compare(s.version, "v1.36.0-0") < 0 }
 
 // Identify uses the build inputs of every part, whichever source provides it.
-func (s *nodeSource) Identify() (Identity, error) {
+func (s *nodeSource) Identify() (SourceIdentity, error) {
 	inputs := []string{fmt.Sprint(nodeFormat)}
 	for _, name := range s.nodeParts() {
-		c, err := find(s.shop.components, name)
+		c, err := find(s.session.components, name)
 		if err != nil {
-			return Identity{}, err
+			return SourceIdentity{}, err
 		}
-		sources, err := s.shop.sources(c, s.part(c), newMeter(nil, name, ""))
+		sources, err := s.session.sources(c, s.part(c), newProgressReporter(nil, name, ""))
 		if err != nil {
-			return Identity{}, err
+			return SourceIdentity{}, err
 		}
-		offers, err := s.shop.offers(c, sources[len(sources)-1:]) // the last source is the one that compiles it
+		offers, err := s.session.candidates(c, sources[len(sources)-1:]) // the last source is the one that compiles it
 		if err != nil {
-			return Identity{}, err
+			return SourceIdentity{}, err
 		}
-		inputs = append(inputs, name+" "+offers[0].made.Key)
+		inputs = append(inputs, name+" "+offers[0].artifact.Key)
 	}
-	return Identity{Version: s.version, Kind: FromReckon, Inputs: inputs}, nil
+	return SourceIdentity{Version: s.version, Kind: FromReckon, Inputs: inputs}, nil
 }
 
 func (s *nodeSource) part(c Component) Request {
@@ -81,7 +81,7 @@ func (s *nodeSource) build(ctx context.Context) (string, error) {
 	h := sha256.New()
 	fmt.Fprintln(h, nodeFormat) // the tag must change with the format
 	for _, name := range s.nodeParts() {
-		part, err := s.shop.builder.Build(ctx, s.part(Component{Name: name}))
+		part, err := s.session.builder.Build(ctx, s.part(Component{Name: name}))
 		if err != nil {
 			return "", err
 		}
@@ -132,13 +132,13 @@ func (s *nodeSource) assemble(ctx context.Context, dir, work, tag string) error 
 	if err != nil {
 		return err
 	}
-	top, err := tree.Layer(filepath.Join(work, "node.tar"))
+	top, err := tree.WriteLayer(filepath.Join(work, "node.tar"))
 	if err != nil {
 		return err
 	}
 	img, err := image.New(v1.Config{
 		// systemd needs this variable to detect a container, and shuts down only on this signal.
-		Env: []string{"container=docker", image.Path}, StopSignal: "SIGRTMIN+3",
+		Env: []string{"container=docker", image.PathEnv}, StopSignal: "SIGRTMIN+3",
 		Entrypoint: []string{"/usr/local/bin/entrypoint", "/sbin/init"},
 		Labels:     map[string]string{"dev.reckon": "kind-node", "dev.reckon.kubernetes": s.version},
 	}, base, top)
@@ -150,7 +150,7 @@ func (s *nodeSource) assemble(ctx context.Context, dir, work, tag string) error 
 
 // layer opens a layer stored in a part's assets.
 func (s *nodeSource) layer(part, file string) (v1.Layer, error) {
-	return image.LayerFile(filepath.Join(s.parts[part].Assets, file))
+	return image.OpenLayer(filepath.Join(s.parts[part].Assets, file))
 }
 
 // kindFiles is where kind's module keeps the files of its base image.
@@ -172,21 +172,21 @@ func (s *nodeSource) addFiles(_ context.Context, tree *image.Tree, _ string) err
 		if strings.HasPrefix(name, "usr/local/bin/") || strings.HasPrefix(name, "kind/bin/") {
 			mode = 0o755
 		}
-		return tree.File(name, mode, file)
+		return tree.AddFile(name, mode, file)
 	})
 	if err != nil {
 		return err
 	}
 	for _, unit := range []string{"kubelet", "containerd", "undo-mount-hacks"} {
-		tree.Link("etc/systemd/system/multi-user.target.wants/"+unit+".service", "/etc/systemd/system/"+unit+".service")
+		tree.AddSymlink("etc/systemd/system/multi-user.target.wants/"+unit+".service", "/etc/systemd/system/"+unit+".service")
 	}
 	// Mask this service, which would register interpreters with the host's kernel.
-	tree.Link("etc/systemd/system/systemd-binfmt.service", "/dev/null")
+	tree.AddSymlink("etc/systemd/system/systemd-binfmt.service", "/dev/null")
 	// Do not read the kernel log, which is the host's.
-	tree.Data("etc/systemd/journald.conf.d/kind.conf", 0o644, []byte("[Journal]\nReadKMsg=no\n"))
-	tree.Dir("etc/kubernetes/manifests", 0o755)
-	tree.Data("kind/version", 0o644, []byte(s.version))
-	tree.Data("kind/manifests/default-storage.yaml", 0o644, []byte(nodeStorage))
+	tree.AddData("etc/systemd/journald.conf.d/kind.conf", 0o644, []byte("[Journal]\nReadKMsg=no\n"))
+	tree.AddDir("etc/kubernetes/manifests", 0o755)
+	tree.AddData("kind/version", 0o644, []byte(s.version))
+	tree.AddData("kind/manifests/default-storage.yaml", 0o644, []byte(nodeStorage))
 	return nil
 }
 
@@ -216,7 +216,7 @@ func (s *nodeSource) addPrograms(_ context.Context, tree *image.Tree, _ string) 
 			if b.Name == "kube-proxy" {
 				continue // runs as a pod
 			}
-			if err := tree.File(p.dir+"/"+b.Name, 0o755, b.Path); err != nil {
+			if err := tree.AddFile(p.dir+"/"+b.Name, 0o755, b.Path); err != nil {
 				return err
 			}
 		}
@@ -227,10 +227,10 @@ func (s *nodeSource) addPrograms(_ context.Context, tree *image.Tree, _ string) 
 // linkRuntime links Debian's container runtime to the paths that kind expects.
 func linkRuntime(tree *image.Tree) {
 	for _, program := range []string{"containerd", "containerd-shim-runc-v2", "ctr"} {
-		tree.Link("usr/local/bin/"+program, "/usr/bin/"+program)
+		tree.AddSymlink("usr/local/bin/"+program, "/usr/bin/"+program)
 	}
 	for _, plugin := range []string{"host-local", "loopback", "ptp", "portmap"} {
-		tree.Link("opt/cni/bin/"+plugin, "/usr/lib/cni/"+plugin)
+		tree.AddSymlink("opt/cni/bin/"+plugin, "/usr/lib/cni/"+plugin)
 	}
 }
 
@@ -262,7 +262,7 @@ func (s *nodeSource) addSpec(ctx context.Context, tree *image.Tree, _ string) er
 	}
 	spec["hooks"] = map[string]any{"createContainer": []any{map[string]any{"path": "/kind/bin/mount-product-files.sh"}}}
 	raw, err := json.MarshalIndent(spec, "", "  ")
-	tree.Data("etc/containerd/cri-base.json", 0o644, raw)
+	tree.AddData("etc/containerd/cri-base.json", 0o644, raw)
 	return err
 }
 
@@ -339,11 +339,11 @@ func (s *nodeSource) writeImage(ref, file string) error {
 		return err
 	}
 	tree := image.NewTree()
-	if err := tree.File(of.path, 0o755, program); err != nil {
+	if err := tree.AddFile(of.path, 0o755, program); err != nil {
 		return err
 	}
-	tree.Dir("tmp", 0o777)
-	top, err := tree.Layer(file + ".layer")
+	tree.AddDir("tmp", 0o777)
+	top, err := tree.WriteLayer(file + ".layer")
 	if err != nil {
 		return err
 	}
@@ -355,7 +355,7 @@ func (s *nodeSource) writeImage(ref, file string) error {
 		}
 		layers = []v1.Layer{base, top}
 	}
-	img, err := image.New(v1.Config{Env: []string{image.Path}, Entrypoint: []string{"/" + of.path}}, layers...)
+	img, err := image.New(v1.Config{Env: []string{image.PathEnv}, Entrypoint: []string{"/" + of.path}}, layers...)
 	if err != nil {
 		return err
 	}

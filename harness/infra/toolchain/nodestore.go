@@ -143,6 +143,6 @@ func addStore(tree *image.Tree, store string) error {
 		if err != nil {
 			return err
 		}
-		return tree.File("var/lib/containerd/"+name, info.Mode(), file)
+		return tree.AddFile("var/lib/containerd/"+name, info.Mode(), file)
 	})
 }

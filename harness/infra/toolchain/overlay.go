@@ -23,7 +23,7 @@ type Edit struct {
 // editedFiles returns the new content of each edited file under root, by path. It skips files that
 // are already edited. A file with neither the old nor the new text is an error, so that an edit is
 // never silently lost.
-func (c *compilation) edited(root string) (map[string]string, error) {
+func (c *compilation) editedFiles(root string) (map[string]string, error) {
 	out := map[string]string{}
 	for _, e := range c.component.Edits {
 		path := filepath.Join(root, filepath.FromSlash(e.File))
@@ -45,11 +45,11 @@ func (c *compilation) edited(root string) (map[string]string, error) {
 }
 
 // copyEdited copies the component's sources from root to dir and applies the edits.
-func (c *compilation) copied(root, dir string) error {
+func (c *compilation) copyEdited(root, dir string) error {
 	if err := os.CopyFS(dir, os.DirFS(root)); err != nil {
 		return fmt.Errorf("copying the sources of %s: %w", c.component.Name, err)
 	}
-	edited, err := c.edited(dir)
+	edited, err := c.editedFiles(dir)
 	if err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func (c *compilation) copied(root, dir string) error {
 // overlay writes the edited files and the map that go build reads into work,
 // and returns the map's path, "" when there is nothing to edit.
 func (c *compilation) overlay(root, work string) (string, error) {
-	edited, err := c.edited(root)
+	edited, err := c.editedFiles(root)
 	if err != nil {
 		return "", err
 	}

@@ -50,9 +50,9 @@ func TestOverlay(t *testing.T) {
 
 // Pods run unpatched binaries, so each version must be available with and without edits, from both
 // a module and a directory.
-func TestAnUneditedBuildIsAnotherEntryThanTheEditedOne(t *testing.T) {
+func TestSkipEditsUsesSeparateCacheEntry(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newFixture(t)
 	c := widget()
 	c.Edits = []Edit{{File: "cmd/widget/main.go", Old: "println(gear", New: "println(\"edited\", gear", Why: "says so"}}
 	b.builder.Components = []Component{c}
@@ -61,7 +61,7 @@ func TestAnUneditedBuildIsAnotherEntryThanTheEditedOne(t *testing.T) {
 	for name, req := range map[string]Request{"module": {Component: "widget"}, "directory": {Component: "widget", Dir: dir, Version: "v1.0.0"}} {
 		keys := map[string]bool{}
 		for _, unedited := range []bool{false, true, false} {
-			req.Unedited = unedited
+			req.SkipEdits = unedited
 			a := b.build(req)
 			keys[a.Key] = true
 			path, _ := a.Path("widgetd")

@@ -40,7 +40,7 @@ func TestBuildModuleOfKubernetesUsesThePublishedLibraries(t *testing.T) {
 	}
 }
 
-func TestBuildModuleTakesOverWhatCountsInTheMainModuleOnly(t *testing.T) {
+func TestBuildModuleCopiesMainModuleDirectives(t *testing.T) {
 	t.Parallel()
 	const module, version = "example.test/app", "v1.2.3-rc.1"
 	for _, tt := range []struct{ name, directive, want string }{
@@ -97,7 +97,7 @@ func TestCommittedPinsBelongToTheDefaultVersions(t *testing.T) {
 				tools[tool.Path] = true
 			}
 			for _, pkg := range c.packages() {
-				if c.Recipe != RecipeOwn && !tools[pkg] {
+				if c.Recipe != RecipeEmbedded && !tools[pkg] {
 					t.Errorf("the pin was not made for %s", pkg)
 				}
 			}

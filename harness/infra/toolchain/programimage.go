@@ -54,7 +54,7 @@ func (s ImageSpec) complete(a Artifact) ImageSpec {
 // Image returns an OCI archive of an artifact's programs, building it unless it is cached. The
 // programs and spec determine its digest and tag.
 func (b *Builder) Image(ctx context.Context, a Artifact, spec ImageSpec) (Image, error) {
-	s, err := b.workshop()
+	s, err := b.newSession()
 	if err != nil {
 		return Image{}, err
 	}
@@ -74,7 +74,7 @@ func (b *Builder) Image(ctx context.Context, a Artifact, spec ImageSpec) (Image,
 	if img, err := loadImage(entry); err == nil {
 		return img, nil
 	}
-	l, err := s.cache.lock(ctx, a.Component+"-image", a.Version, newMeter(b.Progress, a.Component, a.Version))
+	l, err := s.cache.lock(ctx, a.Component+"-image", a.Version, newProgressReporter(b.Progress, a.Component, a.Version))
 	if err != nil {
 		return Image{}, err
 	}
@@ -110,16 +110,16 @@ func writeProgramImage(a Artifact, spec ImageSpec, tag, dir, work string) error 
 		if err != nil {
 			return err
 		}
-		if err := tree.File(path, 0o755, from); err != nil {
+		if err := tree.AddFile(path, 0o755, from); err != nil {
 			return err
 		}
 	}
-	tree.Dir("tmp", 0o777)
-	layer, err := tree.Layer(filepath.Join(work, "layer.tar"))
+	tree.AddDir("tmp", 0o777)
+	layer, err := tree.WriteLayer(filepath.Join(work, "layer.tar"))
 	if err != nil {
 		return err
 	}
-	img, err := image.New(v1.Config{Env: []string{image.Path}, Entrypoint: spec.Entrypoint, User: spec.User}, layer)
+	img, err := image.New(v1.Config{Env: []string{image.PathEnv}, Entrypoint: spec.Entrypoint, User: spec.User}, layer)
 	if err != nil {
 		return err
 	}
@@ -135,13 +135,13 @@ func writeProgramImage(a Artifact, spec ImageSpec, tag, dir, work string) error 
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(dir, imageAbout), raw, 0o644)
+	return os.WriteFile(filepath.Join(dir, imageInfoFile), raw, 0o644)
 }
 
 // Files of a cached image.
 const (
-	imageArchive = "image.tar"
-	imageAbout   = "image.json"
+	imageArchive  = "image.tar"
+	imageInfoFile = "image.json"
 )
 
 // describeImage returns the metadata of the archive at rel under dir.
@@ -163,7 +163,7 @@ func describeImage(ref, rel, dir string, img v1.Image) (Image, error) {
 
 // loadImage reads a cached image. It returns ErrDamaged if the image is incomplete.
 func loadImage(dir string) (Image, error) {
-	raw, err := os.ReadFile(filepath.Join(dir, imageAbout))
+	raw, err := os.ReadFile(filepath.Join(dir, imageInfoFile))
 	if err != nil {
 		return Image{}, err
 	}

@@ -3,28 +3,28 @@ package toolchain
 import "strings"
 
 // BuildPhase is the current step of a build.
-type Phase string
+type BuildPhase string
 
 // Build phases, in their usual order. A cached component reports only PhaseReady.
 const (
-	PhaseWait     Phase = "waiting"     // another process is building the same version
-	PhaseResolve  Phase = "resolving"   // finding the versions of all modules
-	PhaseDownload Phase = "downloading" // Done counts modules; Total is unknown
-	PhaseCompile  Phase = "compiling"   // Done of Total packages
-	PhaseLink     Phase = "linking"
-	PhaseUnpack   Phase = "unpacking"  // packages of a root file system
-	PhaseAssemble Phase = "assembling" // an image
-	PhaseTrusted  Phase = "trusted"    // a download had no known digest; Item has its URL and digest
-	PhaseRetry    Phase = "retrying"   // a download failed; Item has the error and the wait
-	PhasePassed   Phase = "passed"     // a source failed and the next is tried; Item has the reason
-	PhaseReady    Phase = "ready"      // Item names the source, unless it was cached
+	PhaseWait            BuildPhase = "waiting"     // another process is building the same version
+	PhaseResolve         BuildPhase = "resolving"   // finding the versions of all modules
+	PhaseDownload        BuildPhase = "downloading" // Done counts modules; Total is unknown
+	PhaseCompile         BuildPhase = "compiling"   // Done of Total packages
+	PhaseLink            BuildPhase = "linking"
+	PhaseUnpack          BuildPhase = "unpacking"  // packages of a root file system
+	PhaseAssemble        BuildPhase = "assembling" // an image
+	PhaseTrustOnFirstUse BuildPhase = "trusted"    // a download had no known digest; Item has its URL and digest
+	PhaseRetry           BuildPhase = "retrying"   // a download failed; Item has the error and the wait
+	PhaseFallback        BuildPhase = "passed"     // a source failed and the next is tried; Item has the reason
+	PhaseReady           BuildPhase = "ready"      // Item names the source, unless it was cached
 )
 
 // BuildEvent reports the progress of a build.
-type Event struct {
+type BuildEvent struct {
 	Component string
 	Version   string
-	Phase     Phase
+	Phase     BuildPhase
 	Done      int    // never above Total, unless Total is 0
 	Total     int    // 0 means unknown
 	Item      string // the package, module or URL just started, if any
@@ -32,18 +32,18 @@ type Event struct {
 
 // Progress receives build events. One Build sends them sequentially, but concurrent builds call
 // Update concurrently. Update must return quickly, because it blocks the go command.
-type Progress interface{ Update(Event) }
+type Progress interface{ Update(BuildEvent) }
 
 // ProgressFunc adapts a function to the Progress interface.
-type ProgressFunc func(Event)
+type ProgressFunc func(BuildEvent)
 
 // Update calls the function.
-func (f ProgressFunc) Update(e Event) { f(e) }
+func (f ProgressFunc) Update(e BuildEvent) { f(e) }
 
 // progressReporter converts the go command's output into the events of one build.
-type meter struct {
+type progressReporter struct {
 	to    Progress
-	event Event // template with Component and Version set
+	event BuildEvent // template with Component and Version set
 
 	downloads int
 	todo      map[string]bool // true for packages that still need compiling
@@ -52,15 +52,15 @@ type meter struct {
 	mains     map[string]bool // main packages not yet started
 }
 
-func newMeter(to Progress, component, version string) *meter {
-	return &meter{to: to, event: Event{Component: component, Version: version}}
+func newProgressReporter(to Progress, component, version string) *progressReporter {
+	return &progressReporter{to: to, event: BuildEvent{Component: component, Version: version}}
 }
 
-func (m *meter) phase(p Phase) { m.send(p, 0, 0, "") }
+func (m *progressReporter) phase(p BuildPhase) { m.send(p, 0, 0, "") }
 
-func (m *meter) say(p Phase, text string) { m.send(p, 0, 0, text) }
+func (m *progressReporter) message(p BuildPhase, text string) { m.send(p, 0, 0, text) }
 
-func (m *meter) send(p Phase, done, total int, item string) {
+func (m *progressReporter) send(p BuildPhase, done, total int, item string) {
 	if m.to == nil {
 		return
 	}
@@ -70,7 +70,7 @@ func (m *meter) send(p Phase, done, total int, item string) {
 }
 
 // download reports progress and returns true if line is a "go: downloading" message.
-func (m *meter) download(line string) bool {
+func (m *progressReporter) download(line string) bool {
 	item, ok := strings.CutPrefix(line, "go: downloading ")
 	if ok {
 		m.downloads++
@@ -82,7 +82,7 @@ func (m *meter) download(line string) bool {
 // expect sets the packages of the build, where true means stale, and its main packages. Up-to-date
 // packages are kept too, because the list can be wrong: another build may change the build cache,
 // and a package with a stale import may not need recompiling.
-func (m *meter) expect(packages map[string]bool, mains []string) {
+func (m *progressReporter) expect(packages map[string]bool, mains []string) {
 	m.todo, m.total, m.begun, m.mains = packages, 0, 0, map[string]bool{}
 	for _, stale := range packages {
 		if stale {
@@ -104,7 +104,7 @@ func (m *meter) expect(packages map[string]bool, mains []string) {
 // compile reports progress and returns true if line is an import path printed by go build -v. A
 // package counts as done when it starts, so the count is slightly ahead. Linking is reported once
 // all packages, or all main packages, have started.
-func (m *meter) compile(line string) bool {
+func (m *progressReporter) compile(line string) bool {
 	stale, known := m.todo[line]
 	if !known || !stale {
 		return known

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestMeterNeverPassesItsTotal(t *testing.T) {
+func TestProgressNeverExceedsTotal(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name  string
@@ -29,7 +29,7 @@ func TestMeterNeverPassesItsTotal(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			var got []string
-			m := newMeter(ProgressFunc(func(e Event) {
+			m := newProgressReporter(ProgressFunc(func(e BuildEvent) {
 				got = append(got, string(e.Phase)+" "+strconv.Itoa(e.Done)+"/"+strconv.Itoa(e.Total))
 			}), "c", "v")
 			m.expect(tt.stale, []string{"main"})

@@ -22,19 +22,19 @@ import (
 // Release locates a component's upstream binaries, published as files or in an image. Its strings
 // may contain {version}, {number} (the version without "v"), {arch} and {program}.
 type Release struct {
-	File  string // URL of a binary, or of a .tar.gz that contains it
-	Image string // reference of an image that contains the binary
-	In    string // the program's path in the archive or image
-	Sums  string // URL of the SHA-256 or a sha256sum list; may contain {file}; empty if unpublished
-	Query string // the version's name in the module proxy, if different
-	Edits []Edit // binary equivalents of Component.Edits; Old and New have equal length
+	File        string // URL of a binary, or of a .tar.gz that contains it
+	Image       string // reference of an image that contains the binary
+	ProgramPath string // the program's path in the archive or image
+	Sums        string // URL of the SHA-256 or a sha256sum list; may contain {file}; empty if unpublished
+	Query       string // the version's name in the module proxy, if different
+	Edits       []Edit // binary equivalents of Component.Edits; Old and New have equal length
 
 	// FormerImage is where the image used to be published. It is only fetched from a mirror.
 	FormerImage string
 }
 
 // hasVersion reports whether upstream binaries can exist for version. Pseudo-versions have none.
-func (r *Release) serves(version string) bool {
+func (r *Release) hasVersion(version string) bool {
 	return r != nil && !module.IsPseudoVersion(version)
 }
 
@@ -43,8 +43,8 @@ func (r *Release) serves(version string) bool {
 type releaseSource struct{ compilation }
 
 // Identify uses the version and edits. Digest checks ensure that a release's files never change.
-func (s *releaseSource) Identify() (Identity, error) {
-	return Identity{Version: s.version, Kind: FromRelease, Inputs: []string{fmt.Sprint(s.edits())}}, nil
+func (s *releaseSource) Identify() (SourceIdentity, error) {
+	return SourceIdentity{Version: s.version, Kind: FromRelease, Inputs: []string{fmt.Sprint(s.edits())}}, nil
 }
 
 // edits returns the binary patches to apply, or nil if the request skips edits.
@@ -57,7 +57,7 @@ func (s *releaseSource) edits() []Edit {
 
 // Make fetches each program.
 func (s *releaseSource) Make(ctx context.Context, dir, work string) (Origin, error) {
-	f := s.shop.fetcher(s.meter)
+	f := s.session.fetcher(s.meter)
 	origin := Origin{Kind: FromRelease, Edits: s.edits()}
 	seen := map[string]string{} // digests by URL
 	for _, p := range s.component.Programs {
@@ -108,7 +108,7 @@ func (s *releaseSource) patch(bin string) error {
 // program downloads one binary to the path to, and returns the URL and digest of its source.
 func (s *releaseSource) program(ctx context.Context, f *fetcher, name, to, work string, seen map[string]string) (from, digest string, err error) {
 	r := s.component.Release
-	in := s.fill(r.In, name)
+	in := s.fill(r.ProgramPath, name)
 	if r.Image != "" {
 		ref := s.fill(f.imageOf(r), name)
 		digest, err = f.fromImage(ctx, ref, in, to)

@@ -76,7 +76,7 @@ func text(s string) http.HandlerFunc {
 func sha(s string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(s))) }
 
 // released gives the widget a release on p and makes that its first source.
-func (b *bench) released(p *publisher, r Release) {
+func (b *fixture) released(p *publisher, r Release) {
 	c := widget()
 	c.Release = &r
 	b.builder.Components = []Component{c}
@@ -114,9 +114,9 @@ func (p *publisher) push(t *testing.T, ref string) {
 	var layers []v1.Layer
 	for i, content := range []string{"older", program} {
 		tree := image.NewTree()
-		tree.Data("bin/widgetd", 0o755, []byte(content))
-		tree.Data("etc/other", 0o644, []byte(content))
-		layer, err := tree.Layer(filepath.Join(t.TempDir(), fmt.Sprint(i)))
+		tree.AddData("bin/widgetd", 0o755, []byte(content))
+		tree.AddData("etc/other", 0o644, []byte(content))
+		layer, err := tree.WriteLayer(filepath.Join(t.TempDir(), fmt.Sprint(i)))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -135,7 +135,7 @@ func (p *publisher) push(t *testing.T, ref string) {
 	}
 }
 
-func TestReleasesAreTakenAsTheirMakersPublishThem(t *testing.T) {
+func TestReleaseFormats(t *testing.T) {
 	t.Parallel()
 	packed := tarOf(t, "widget-v1.0.0-linux-amd64/widgetd", program)
 	for name, c := range map[string]struct {
@@ -148,14 +148,14 @@ func TestReleasesAreTakenAsTheirMakersPublishThem(t *testing.T) {
 		},
 		"a program without a digest": {Release{File: binary}, map[string]string{binaryAt: program}, false},
 		"an archive in a list of digests": {
-			Release{File: archive, In: "widget-{version}-linux-{arch}/{program}", Sums: "https://dl.example/{version}/SHA256SUMS"},
+			Release{File: archive, ProgramPath: "widget-{version}-linux-{arch}/{program}", Sums: "https://dl.example/{version}/SHA256SUMS"},
 			map[string]string{archiveAt: packed, "/v1.0.0/SHA256SUMS": sha("x") + "  other.tar.gz\n" + sha(packed) + "  widget-v1.0.0-linux-amd64.tar.gz\n"}, false,
 		},
-		"an image": {Release{Image: "images.example/org/widget:{version}", In: "bin/{program}"}, nil, true},
+		"an image": {Release{Image: "images.example/org/widget:{version}", ProgramPath: "bin/{program}"}, nil, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b, p := newBench(t), newPublisher(t)
+			b, p := newFixture(t), newPublisher(t)
 			for at, content := range c.files {
 				p.files[at] = text(content)
 			}
@@ -171,7 +171,7 @@ func TestReleasesAreTakenAsTheirMakersPublishThem(t *testing.T) {
 			if a.Origin.Kind != FromRelease || len(a.Origin.Files) != 1 || !strings.Contains(a.Origin.Files[0], "example/") || !strings.Contains(a.Origin.Files[0], "@sha256:") {
 				t.Errorf("origin %+v", a.Origin)
 			}
-			if !slices.ContainsFunc(b.events.events, func(e Event) bool { return e.Phase == PhaseTrusted && e.Item == a.Origin.Files[0] }) {
+			if !slices.ContainsFunc(b.events.events, func(e BuildEvent) bool { return e.Phase == PhaseTrustOnFirstUse && e.Item == a.Origin.Files[0] }) {
 				t.Errorf("nobody said that %s is trusted", a.Origin.Files[0])
 			}
 			if _, err := os.Stat(filepath.Join(a.Assets, "crds", "widget.yaml")); err != nil {
@@ -183,46 +183,46 @@ func TestReleasesAreTakenAsTheirMakersPublishThem(t *testing.T) {
 }
 
 // startResponse sends the first bytes of a response of unknown length.
-func begun(w http.ResponseWriter) {
+func startResponse(w http.ResponseWriter) {
 	fmt.Fprint(w, "begun")
 	w.(http.Flusher).Flush()
 }
 
-func TestWhatAReleaseCannotServeComesFromTheNextSource(t *testing.T) {
+func TestFailedDownloadFallsBack(t *testing.T) {
 	t.Parallel()
 	const silence = "sent nothing for"
 	for name, c := range map[string]struct {
 		serve       http.HandlerFunc
 		file, image string // expected errors for a file and for an image
 	}{
-		"a wrong checksum":         {func(w http.ResponseWriter, _ *http.Request) { begun(w) }, "expected " + sha(program), "error verifying"},
-		"a cut download":           {func(w http.ResponseWriter, _ *http.Request) { begun(w); panic(http.ErrAbortHandler) }, "cut after 5 bytes", "cut after 5 bytes"},
-		"a host that hangs":        {func(w http.ResponseWriter, r *http.Request) { begun(w); <-r.Context().Done() }, silence, silence},
+		"a wrong checksum":         {func(w http.ResponseWriter, _ *http.Request) { startResponse(w) }, "expected " + sha(program), "error verifying"},
+		"a cut download":           {func(w http.ResponseWriter, _ *http.Request) { startResponse(w); panic(http.ErrAbortHandler) }, "cut after 5 bytes", "cut after 5 bytes"},
+		"a host that hangs":        {func(w http.ResponseWriter, r *http.Request) { startResponse(w); <-r.Context().Done() }, silence, silence},
 		"a host that says nothing": {func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, silence, silence},
 		"a proxy's login page":     {text("<html>Sign in</html>"), "a web page", "a web page"},
 		"no such release":          {http.NotFound, "answers 404 Not Found", "answers 404 Not Found"},
 	} {
 		try := func(t *testing.T, r Release, says string) {
 			t.Parallel()
-			b, p := newBench(t), newPublisher(t)
+			b, p := newFixture(t), newPublisher(t)
 			p.push(t, "org/widget:v1.0.0")
 			p.files[binaryAt], p.files[binaryAt+".sha256"], p.blobs = c.serve, text(sha(program)), c.serve
 			b.released(p, r)
-			b.builder.Mirrors[1].At = p.url // users may also include the scheme
+			b.builder.Mirrors[1].Location = p.url // users may also include the scheme
 			if says == silence {
-				b.builder.Patience = time.Second
+				b.builder.IdleTimeout = time.Second
 			}
 			b.wantNextSource(t, says)
 		}
 		t.Run(name+" for a file", func(t *testing.T) { try(t, Release{File: binary, Sums: "{file}.sha256"}, c.file) })
 		t.Run(name+" for an image", func(t *testing.T) {
-			try(t, Release{Image: "images.example/org/widget:{version}", In: "bin/{program}"}, c.image)
+			try(t, Release{Image: "images.example/org/widget:{version}", ProgramPath: "bin/{program}"}, c.image)
 		})
 	}
 }
 
 // Without a published digest, the downloaded file itself must be validated.
-func TestWhatIsNoProgramIsNeitherTakenNorTrusted(t *testing.T) {
+func TestNonExecutableDownloadIsRejected(t *testing.T) {
 	t.Parallel()
 	self, err := os.Executable()
 	if err != nil {
@@ -244,7 +244,7 @@ func TestWhatIsNoProgramIsNeitherTakenNorTrusted(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b, p := newBench(t), newPublisher(t)
+			b, p := newFixture(t), newPublisher(t)
 			p.files[binaryAt] = func(w http.ResponseWriter, _ *http.Request) {
 				w.Header().Set("Content-Type", "application/octet-stream")
 				_, _ = w.Write(body) // a failed write makes the test fail later
@@ -255,23 +255,23 @@ func TestWhatIsNoProgramIsNeitherTakenNorTrusted(t *testing.T) {
 	}
 }
 
-func TestTheLoginOfAMirrorIsSentAndNeverTold(t *testing.T) {
+func TestMirrorLoginIsSentButNotPrinted(t *testing.T) {
 	t.Parallel()
-	for name, r := range map[string]Release{"a file": {File: binary}, "an image": {Image: "images.example/org/widget:{version}", In: "bin/{program}"}} {
+	for name, r := range map[string]Release{"a file": {File: binary}, "an image": {Image: "images.example/org/widget:{version}", ProgramPath: "bin/{program}"}} {
 		for password, want := range map[string]string{"secret%40": FromRelease, "secret": FromModule} {
 			t.Run(name+" from "+want, func(t *testing.T) {
 				t.Parallel()
-				b, p := newBench(t), newPublisher(t)
+				b, p := newFixture(t), newPublisher(t)
 				p.push(t, "org/widget:v1.0.0")
 				p.files[binaryAt], p.password = text(program), "secret@"
 				b.released(p, r)
 				for i := range b.builder.Mirrors {
-					b.builder.Mirrors[i].At = "http://me:" + password + "@" + p.host()
+					b.builder.Mirrors[i].Location = "http://me:" + password + "@" + p.host()
 				}
 				a := b.build(Request{Component: "widget"})
 				kept, _ := os.ReadFile(cache{b.builder.Cache}.digests()) // missing if the login was rejected
-				if told := fmt.Sprint(a.Origin, b.events.events, string(kept)); a.Origin.Kind != want || strings.Contains(told, "secret") {
-					t.Errorf("want from %s, and no password in %s", want, told)
+				if printed := fmt.Sprint(a.Origin, b.events.events, string(kept)); a.Origin.Kind != want || strings.Contains(printed, "secret") {
+					t.Errorf("want from %s, and no password in %s", want, printed)
 				}
 			})
 		}
@@ -281,9 +281,9 @@ func TestTheLoginOfAMirrorIsSentAndNeverTold(t *testing.T) {
 	}
 }
 
-func TestAFileThatItsChecksumsLackIsNotTaken(t *testing.T) {
+func TestFileWithoutChecksumIsRejected(t *testing.T) {
 	t.Parallel()
-	b, p := newBench(t), newPublisher(t)
+	b, p := newFixture(t), newPublisher(t)
 	p.files[binaryAt], p.files[binaryAt+".sha256"] = text(program), text("none")
 	b.released(p, Release{File: binary, Sums: "{file}.sha256"})
 	b.wantNextSource(t, "has no SHA-256 of widgetd")
@@ -291,13 +291,13 @@ func TestAFileThatItsChecksumsLackIsNotTaken(t *testing.T) {
 
 // wantNextSource checks that the build falls back to the next source, reports why in one line, and
 // keeps nothing from the release.
-func (b *bench) wantNextSource(t *testing.T, says string) {
+func (b *fixture) wantNextSource(t *testing.T, says string) {
 	t.Helper()
 	a := b.build(Request{Component: "widget"})
 	if a.Origin.Kind != FromModule {
 		t.Errorf("origin %+v", a.Origin)
 	}
-	i := slices.IndexFunc(b.events.events, func(e Event) bool { return e.Phase == PhasePassed })
+	i := slices.IndexFunc(b.events.events, func(e BuildEvent) bool { return e.Phase == PhaseFallback })
 	if i < 0 {
 		t.Fatal("nobody said that the next source is tried")
 	}
@@ -311,9 +311,9 @@ func (b *bench) wantNextSource(t *testing.T, says string) {
 }
 
 // Release files have been changed after publication before (etcd 3.4.15).
-func TestAReleaseThatChangesIsNotTakenAgain(t *testing.T) {
+func TestChangedReleaseIsRejected(t *testing.T) {
 	t.Parallel()
-	b, p := newBench(t), newPublisher(t)
+	b, p := newFixture(t), newPublisher(t)
 	b.released(p, Release{File: binary})
 	b.builder.From = []string{FromRelease}
 	p.files[binaryAt] = text(program)
@@ -327,9 +327,9 @@ func TestAReleaseThatChangesIsNotTakenAgain(t *testing.T) {
 	}
 }
 
-func TestAReleasesProgramIsEditedInItsLength(t *testing.T) {
+func TestBinaryEditKeepsLength(t *testing.T) {
 	t.Parallel()
-	b, p := newBench(t), newPublisher(t)
+	b, p := newFixture(t), newPublisher(t)
 	edit := Edit{File: "widgetd", Old: "0.0.0.0:%d", New: "[00::1]:%d", Why: "listens on loopback only"}
 	b.released(p, Release{File: binary, Edits: []Edit{edit}})
 	p.files[binaryAt] = text(program)
@@ -338,7 +338,7 @@ func TestAReleasesProgramIsEditedInItsLength(t *testing.T) {
 		unedited bool
 		want     string
 	}{{false, "official [00::1]:%d"}, {true, "official 0.0.0.0:%d"}} {
-		a := b.build(Request{Component: "widget", Unedited: c.unedited})
+		a := b.build(Request{Component: "widget", SkipEdits: c.unedited})
 		path, _ := a.Path("widgetd")
 		if out := run(t, path); out != c.want || len(a.Origin.Edits) == 0 != c.unedited {
 			t.Errorf("unedited %t: the program says %q, its origin %+v", c.unedited, out, a.Origin)
@@ -348,7 +348,7 @@ func TestAReleasesProgramIsEditedInItsLength(t *testing.T) {
 
 func TestWithoutGoManifestsComeFromTheModulesArchive(t *testing.T) {
 	t.Parallel()
-	b, p := newBench(t), newPublisher(t)
+	b, p := newFixture(t), newPublisher(t)
 	b.released(p, Release{File: binary})
 	b.builder.Go = filepath.Join(t.TempDir(), "go")
 	p.files[binaryAt] = text(program)
@@ -370,13 +370,13 @@ func TestWithoutGoManifestsComeFromTheModulesArchive(t *testing.T) {
 	b.build(Request{Component: "widget"})
 }
 
-func TestChoicesAndMirrorsAreRead(t *testing.T) {
+func TestParseSourcesAndMirrors(t *testing.T) {
 	t.Parallel()
 	for in, want := range map[string]string{
 		"": "[] <nil>", "module, release": "[module release] <nil>",
 		"modul": `[] "modul" is no source of components, did you mean "module"?: expected a list of release, conda-forge, module`,
 	} {
-		if got, err := ParseFrom(in); fmt.Sprint(got, " ", err) != want {
+		if got, err := ParseSources(in); fmt.Sprint(got, " ", err) != want {
 			t.Errorf("%q: %v %v, want %s", in, got, err, want)
 		}
 	}

@@ -22,7 +22,7 @@ import (
 // fromImage extracts one program from a registry image and returns the image's digest for this
 // platform. It needs no container engine and skips the layers below the program's.
 func (f *fetcher) fromImage(ctx context.Context, ref, program, to string) (digest string, err error) {
-	at := public(f.mirrored(ref))
+	at := redactLogin(f.mirrored(ref))
 	f.meter.send(PhaseDownload, 0, 0, at)
 	parsed, err := reference(at)
 	if err != nil {
@@ -30,9 +30,9 @@ func (f *fetcher) fromImage(ctx context.Context, ref, program, to string) (diges
 	}
 	// Each platform has its own image, so the digest is stored under a name that includes it.
 	key := ref + "#" + f.platform.String()
-	want, err := f.known(key)
+	want, err := f.knownDigest(key)
 	if err == nil && want.digest == "" {
-		want, err = f.known(ref) // caches of earlier versions have it without the platform
+		want, err = f.knownDigest(ref) // caches of earlier versions have it without the platform
 	}
 	if err != nil {
 		return "", err
@@ -40,7 +40,7 @@ func (f *fetcher) fromImage(ctx context.Context, ref, program, to string) (diges
 	pull := func(auth authn.Authenticator) error {
 		return f.retry(ctx, func() (err error) {
 			digest, err = f.pull(ctx, parsed, auth, want, program, to)
-			return refusedBy(at, err)
+			return registryError(at, err)
 		})
 	}
 	auth, loginErr := credentials(ctx, f.mirrored(ref), parsed)
@@ -59,7 +59,7 @@ func (f *fetcher) fromImage(ctx context.Context, ref, program, to string) (diges
 }
 
 // pull makes one attempt to extract the program from the image, and returns the image's digest.
-func (f *fetcher) pull(ctx context.Context, ref name.Reference, auth authn.Authenticator, want expectation, program, to string) (string, error) {
+func (f *fetcher) pull(ctx context.Context, ref name.Reference, auth authn.Authenticator, want expectedDigest, program, to string) (string, error) {
 	img, err := remote.Image(ref, remote.WithContext(ctx), remote.WithTransport(f.client.Transport),
 		remote.WithAuth(auth), remote.WithPlatform(f.platform),
 		// The caller retries. Unlike the library, it also covers a layer that is cut off.
@@ -114,7 +114,7 @@ func isDenied(err error) bool {
 }
 
 // registryError describes a registry failure without the response body.
-func refusedBy(at string, err error) error {
+func registryError(at string, err error) error {
 	if err == nil {
 		return nil
 	}

@@ -22,7 +22,7 @@ const (
 
 // retry calls download until it succeeds, fails permanently, or has used its retries. The wait
 // doubles after each failure.
-func (s *workshop) retry(ctx context.Context, m *meter, download func() error) error {
+func (s *session) retry(ctx context.Context, m *progressReporter, download func() error) error {
 	backoff := cmp.Or(s.builder.Backoff, time.Second)
 	for retried := 0; ; retried++ {
 		err := download()
@@ -33,7 +33,7 @@ func (s *workshop) retry(ctx context.Context, m *meter, download func() error) e
 		if status, ok := errors.AsType[*statusError](err); ok {
 			wait = max(wait, min(status.retryAfter, maxRetryAfter))
 		}
-		m.say(PhaseRetry, fmt.Sprintf("%s; retrying in %s", oneLine(err.Error()), wait))
+		m.message(PhaseRetry, fmt.Sprintf("%s; retrying in %s", oneLine(err.Error()), wait))
 		select {
 		case <-time.After(wait):
 		case <-ctx.Done():
@@ -66,9 +66,9 @@ func retriesFor(err error) int {
 		return 0
 	}
 	switch _, network := errors.AsType[*net.OpError](err); {
-	case errors.Is(err, errSilent):
+	case errors.Is(err, errIdleTimeout):
 		return 1 // each attempt costs the full timeout, and a firewall looks the same
-	case errors.Is(err, errCut), errors.Is(err, syscall.ECONNRESET), errors.Is(err, io.EOF):
+	case errors.Is(err, errTruncated), errors.Is(err, syscall.ECONNRESET), errors.Is(err, io.EOF):
 		return maxRetries
 	case network:
 		return 1 // the machine is probably offline

@@ -31,7 +31,7 @@ const (
 func RunnerConfig() v1.Config {
 	return v1.Config{
 		User:       "65532:65532",
-		Env:        []string{image.Path},
+		Env:        []string{image.PathEnv},
 		Entrypoint: []string{runnerProgram, "--cache=" + runnerCache, "--clusters=/tmp/clusters"},
 		Cmd:        []string{"--help"},
 		WorkingDir: "/work",
@@ -63,7 +63,7 @@ func WriteRunner(w io.Writer, ref, reckon string, artifacts []Artifact) error {
 	defer os.RemoveAll(scratch)
 	layers := make([]v1.Layer, len(trees))
 	for i, t := range trees {
-		if layers[i], err = t.Layer(filepath.Join(scratch, strconv.Itoa(i))); err != nil {
+		if layers[i], err = t.WriteLayer(filepath.Join(scratch, strconv.Itoa(i))); err != nil {
 			return err
 		}
 	}
@@ -79,7 +79,9 @@ func runnerTrees(reckon string, artifacts []Artifact) ([]*image.Tree, error) {
 	programs := []string{reckon}
 	for _, a := range artifacts {
 		t := image.NewTree()
-		err := a.files(func(name, file string, _ fs.FileInfo) error { return t.File(path.Join(runnerCache, name), 0o755, file) })
+		err := a.files(func(name, file string, _ fs.FileInfo) error {
+			return t.AddFile(path.Join(runnerCache, name), 0o755, file)
+		})
 		if err != nil {
 			return nil, err
 		}
@@ -90,7 +92,7 @@ func runnerTrees(reckon string, artifacts []Artifact) ([]*image.Tree, error) {
 	}
 	own := image.NewTree()
 	for volume := range RunnerConfig().Volumes {
-		own.Dir(volume, 0o777)
+		own.AddDir(volume, 0o777)
 	}
-	return append(out, own), errors.Join(own.Libraries("/", programs), own.File(runnerProgram, 0o755, reckon))
+	return append(out, own), errors.Join(own.AddLibraries("/", programs), own.AddFile(runnerProgram, 0o755, reckon))
 }

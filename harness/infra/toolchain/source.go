@@ -13,7 +13,7 @@ import (
 type Source interface {
 	// Identify returns the cache identity of what Make would produce. It runs on every cache hit,
 	// so it must not use the network or run programs such as go.
-	Identify() (Identity, error)
+	Identify() (SourceIdentity, error)
 
 	// Make writes bin/<program> for each program, and any assets/, into the empty directory dir and
 	// returns their origin. work is a scratch directory on the same file system. Both are removed
@@ -25,7 +25,7 @@ type Source interface {
 }
 
 // SourceIdentity identifies the output of a Source. The cache key is derived from it.
-type Identity struct {
+type SourceIdentity struct {
 	Version string   // as recorded: v1.8.2, or dir:<short hash of the content>
 	Kind    string   // same as Origin.Kind
 	Inputs  []string // all inputs that determine the output
@@ -55,20 +55,20 @@ const (
 )
 
 // SelectableSources returns the source kinds that a user can select, in their default order.
-func Choices() []string { return []string{FromRelease, FromConda, FromModule} }
+func SelectableSources() []string { return []string{FromRelease, FromConda, FromModule} }
 
 // ParseSources parses a comma-separated list of source kinds. Empty input returns nil, which allows
 // all.
-func ParseFrom(s string) ([]string, error) {
+func ParseSources(s string) ([]string, error) {
 	if strings.TrimSpace(s) == "" {
 		return nil, nil
 	}
 	var out []string
 	for kind := range strings.SplitSeq(s, ",") {
 		kind = strings.TrimSpace(kind)
-		if !slices.Contains(Choices(), kind) {
+		if !slices.Contains(SelectableSources(), kind) {
 			return nil, fmt.Errorf("%q is no source of components%s: expected a list of %s",
-				kind, suggest.Hint(kind, Choices()), strings.Join(Choices(), ", "))
+				kind, suggest.Hint(kind, SelectableSources()), strings.Join(SelectableSources(), ", "))
 		}
 		out = append(out, kind)
 	}
@@ -77,18 +77,18 @@ func ParseFrom(s string) ([]string, error) {
 
 // sources returns the sources to try for a request, in order. Builder.From filters and orders them,
 // unless the component has only one source.
-func (s *workshop) sources(c Component, req Request, m *meter) ([]Source, error) {
-	job := compilation{component: c, version: req.Version, shop: s, meter: m}
+func (s *session) sources(c Component, req Request, m *progressReporter) ([]Source, error) {
+	job := compilation{component: c, version: req.Version, session: s, meter: m}
 	if req.Dir != "" && c.Recipe != "" {
 		return nil, fmt.Errorf("%w: %s is not compiled from sources of its own", ErrDirectory, c.Name)
 	}
 	switch c.Recipe {
-	case RecipeOwn:
+	case RecipeEmbedded:
 		if req.Version != c.Default {
 			return nil, &VersionError{Kind: ErrVersionUnavailable, Component: c.Name, Version: req.Version,
 				Reason: "reckon carries one version of it", Available: c.Known}
 		}
-		return []Source{&ownSource{job}}, nil
+		return []Source{&embeddedSource{job}}, nil
 	case RecipeDebian:
 		return []Source{&debianSource{job}}, nil
 	case RecipeNode:
@@ -104,18 +104,18 @@ func (s *workshop) sources(c Component, req Request, m *meter) ([]Source, error)
 }
 
 // allows reports whether the user permits a kind of source.
-func (s *workshop) allows(kind string) bool { return len(s.from) == 0 || slices.Contains(s.from, kind) }
+func (s *session) allows(kind string) bool { return len(s.from) == 0 || slices.Contains(s.from, kind) }
 
 // published returns the allowed sources for a published version.
-func (s *workshop) published(job compilation, ipv4Only bool) []Source {
+func (s *session) published(job compilation, ipv4Only bool) []Source {
 	order := s.from
 	if len(order) == 0 {
-		order = Choices()
+		order = SelectableSources()
 	}
 	var out []Source
 	for _, kind := range order {
 		switch c := job.component; {
-		case kind == FromRelease && c.Release.serves(job.version) && !(ipv4Only && c.releaseNeedsIPv6()):
+		case kind == FromRelease && c.Release.hasVersion(job.version) && !(ipv4Only && c.releaseNeedsIPv6()):
 			out = append(out, &releaseSource{job})
 		case kind == FromConda && len(c.Conda) > 0:
 			out = append(out, &condaSource{job})

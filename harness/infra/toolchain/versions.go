@@ -12,34 +12,34 @@ import (
 )
 
 // ComponentVersions lists the cached and available versions of one component.
-type Entry struct {
+type ComponentVersions struct {
 	Component string
 	Default   string
 	Cached    []Artifact
 
 	// Available lists the releases that can be downloaded or compiled here, oldest first. If the
 	// registry query failed, RegistryErr is set and Available has only the known releases.
-	Available []string
-	Offline   error
+	Available   []string
+	RegistryErr error
 }
 
 // List returns the cached and available versions of every component, in catalogue order. It queries
 // the module registry once per component.
-func (b *Builder) List(ctx context.Context) ([]Entry, error) {
-	s, err := b.workshop()
+func (b *Builder) List(ctx context.Context) ([]ComponentVersions, error) {
+	s, err := b.newSession()
 	if err != nil {
 		return nil, err
 	}
-	out := make([]Entry, len(s.components))
+	out := make([]ComponentVersions, len(s.components))
 	g, ctx := errgroup.WithContext(ctx)
 	for i, c := range s.components {
 		g.Go(func() error {
-			e := Entry{Component: c.Name, Default: c.Default}
+			e := ComponentVersions{Component: c.Name, Default: c.Default}
 			var err error
 			if e.Cached, err = s.cache.entries(c.Name); err != nil {
 				return err
 			}
-			e.Available, e.Offline = s.available(ctx, c)
+			e.Available, e.RegistryErr = s.available(ctx, c)
 			out[i] = e
 			return ctx.Err()
 		})
@@ -50,7 +50,7 @@ func (b *Builder) List(ctx context.Context) ([]Entry, error) {
 // Versions returns the releases of a component that can be built here, oldest first. If the
 // registry query fails, it returns the known releases together with the error.
 func (b *Builder) Versions(ctx context.Context, component string) ([]string, error) {
-	s, err := b.workshop()
+	s, err := b.newSession()
 	if err != nil {
 		return nil, err
 	}
@@ -63,11 +63,11 @@ func (b *Builder) Versions(ctx context.Context, component string) ([]string, err
 
 // available merges the registry's version list with c.Known, because a registry may serve versions
 // that it does not list. Without Go it returns only c.Known.
-func (s *workshop) available(ctx context.Context, c Component) ([]string, error) {
-	if c.Recipe == RecipeOwn || c.Recipe == RecipeDebian { // no registry has them
+func (s *session) available(ctx context.Context, c Component) ([]string, error) {
+	if c.Recipe == RecipeEmbedded || c.Recipe == RecipeDebian { // no registry has them
 		return c.Known, nil
 	}
-	g, err := s.golang(ctx)
+	g, err := s.findGo(ctx)
 	if err != nil {
 		return c.Known, err
 	}

@@ -13,15 +13,15 @@ type FleetSettings struct {
 	// Proxies is the initial number of proxies.
 	Proxies int `json:"proxies"`
 	// ProxyVersion is the version that the proxies report to istiod.
-	Cohort string `json:"cohort"`
+	ProxyVersion string `json:"cohort"`
 	// Istiod is the address that all proxies connect to. If empty, each connection picks one of the
 	// Ready replicas listed on the fleet's standard input.
 	Istiod string `json:"istiod,omitempty"`
 	// RampNS is the time over which the proxies start.
-	OverNS int64 `json:"overNS,omitempty"`
+	RampNS int64 `json:"overNS,omitempty"`
 	// Synchronized is true if proxies never close a connection themselves. Otherwise each closes
 	// its first one after a random remaining lifetime, which staggers connection ages.
-	Together bool `json:"together,omitempty"`
+	Synchronized bool `json:"together,omitempty"`
 	// AgeNS and GraceNS determine the range of those lifetimes.
 	AgeNS   int64 `json:"ageNS,omitempty"`
 	GraceNS int64 `json:"graceNS,omitempty"`
@@ -32,7 +32,7 @@ type FleetSettings struct {
 
 // ConnectionBatch holds a fleet's connection events in (FromNS, ToNS], in time order. Batches are
 // contiguous, and one is written at least every second.
-type Connections struct {
+type ConnectionBatch struct {
 	Seq    int64 `json:"seq"`
 	FromNS int64 `json:"fromNS"`
 	ToNS   int64 `json:"toNS"`
@@ -58,7 +58,7 @@ type FleetTotals struct {
 // Add counts an event.
 func (t *FleetTotals) Add(e recording.ConnectionEvent) {
 	switch e {
-	case recording.Begun:
+	case recording.ProxyStarted:
 		t.Proxies++
 	case recording.Connected:
 		t.Connects++
@@ -75,10 +75,10 @@ func (t *FleetTotals) Add(e recording.ConnectionEvent) {
 
 // maxTickDelay is how late an interval may end and still count as on time. It is half of the
 // fleet's 100 ms tick.
-const tardy = 50 * time.Millisecond
+const maxTickDelay = 50 * time.Millisecond
 
 // proxyTracker tracks the state of a fleet's proxies to validate their events.
-type book struct {
+type proxyTracker struct {
 	proxies map[string]*proxy
 
 	mu     sync.Mutex // guards totals, which is read concurrently with Read
@@ -87,15 +87,15 @@ type book struct {
 
 // proxy is one proxy and its connection.
 type proxy struct {
-	open, asked, left bool
-	replica           string
-	sinceNS           int64
+	open, gotGoAway, left bool
+	replica               string
+	sinceNS               int64
 }
 
-func newBook() *book { return &book{proxies: map[string]*proxy{}} }
+func newProxyTracker() *proxyTracker { return &proxyTracker{proxies: map[string]*proxy{}} }
 
 // FleetTotals returns the fleet's event counts so far. It is safe to call concurrently with Read.
-func (t *Tap) Fleet() FleetTotals {
+func (t *OutputReader) FleetTotals() FleetTotals {
 	select {
 	case <-t.started: // t.fleet is set before started is closed
 	default:
@@ -109,14 +109,14 @@ func (t *Tap) Fleet() FleetTotals {
 	return t.fleet.totals
 }
 
-func (t *Tap) connections(c *Connections) error {
+func (t *OutputReader) connections(c *ConnectionBatch) error {
 	if err := t.checkConnections(c); err != nil {
 		return err
 	}
-	totals := t.Fleet()
+	totals := t.FleetTotals()
 	totals.Intervals++
 	for i := range c.Events {
-		if err := t.fleet.take(&c.Events[i]); err != nil {
+		if err := t.fleet.apply(&c.Events[i]); err != nil {
 			return err
 		}
 		totals.Add(c.Events[i].Event)
@@ -128,57 +128,57 @@ func (t *Tap) connections(c *Connections) error {
 	t.fleet.mu.Unlock()
 	for _, e := range c.Events {
 		e.AtNS = t.offset(e.AtNS)
-		t.send(recording.Fact{Connection: &e})
+		t.send(recording.Record{Connection: &e})
 	}
-	if c.LateNS > int64(tardy) {
-		t.send(recording.Fact{Late: &recording.Late{Sampler: recording.FleetSampler, ByNS: c.LateNS, AtNS: t.offset(c.ToNS)}})
+	if c.LateNS > int64(maxTickDelay) {
+		t.send(recording.Record{Late: &recording.LateTick{Sampler: recording.FleetSampler, ByNS: c.LateNS, AtNS: t.offset(c.ToNS)}})
 	}
 	return nil
 }
 
 // checkConnections rejects a batch that does not follow the previous one, arrived too early or too
 // late, or has events outside its interval or out of order.
-func (t *Tap) checkConnections(c *Connections) error {
+func (t *OutputReader) checkConnections(c *ConnectionBatch) error {
 	switch {
 	case t.hello == nil:
-		return broken("connections before the client said hello")
+		return invalidOutput("connections before the client said hello")
 	case t.fleet == nil:
-		return broken("connections of a client that is no fleet")
+		return invalidOutput("connections of a client that is no fleet")
 	case c.Seq != t.seq:
-		return broken("interval %d follows interval %d", c.Seq, t.seq-1)
+		return invalidOutput("interval %d follows interval %d", c.Seq, t.seq-1)
 	case c.FromNS != t.edgeNS:
-		return broken("interval %d begins %v after the last one ended", c.Seq, time.Duration(c.FromNS-t.edgeNS))
+		return invalidOutput("interval %d begins %v after the last one ended", c.Seq, time.Duration(c.FromNS-t.edgeNS))
 	case c.ToNS < c.FromNS:
-		return broken("interval %d lasts %v", c.Seq, time.Duration(c.ToNS-c.FromNS))
+		return invalidOutput("interval %d lasts %v", c.Seq, time.Duration(c.ToNS-c.FromNS))
 	case c.LateNS < 0:
-		return broken("interval %d ended %v before it was due", c.Seq, time.Duration(-c.LateNS))
+		return invalidOutput("interval %d ended %v before it was due", c.Seq, time.Duration(-c.LateNS))
 	}
 	last := c.FromNS
 	for _, e := range c.Events {
 		if e.AtNS < last || e.AtNS > c.ToNS {
-			return broken("interval %d has an event of %s out of its order", c.Seq, e.Proxy)
+			return invalidOutput("interval %d has an event of %s out of its order", c.Seq, e.Proxy)
 		}
 		last = e.AtNS
 	}
-	return t.checkAge(fmt.Sprintf("interval %d", c.Seq), c.ToNS, time.Duration(c.LateNS)+t.cfg.Delay)
+	return t.checkAge(fmt.Sprintf("interval %d", c.Seq), c.ToNS, time.Duration(c.LateNS)+t.cfg.MaxDelay)
 }
 
 // apply validates an event and updates its proxy's state.
-func (b *book) take(e *recording.Connection) error {
+func (b *proxyTracker) apply(e *recording.Connection) error {
 	p := b.proxies[e.Proxy]
-	if err := p.refuse(e); err != nil {
+	if err := p.validate(e); err != nil {
 		return err
 	}
 	switch e.Event {
-	case recording.Begun:
+	case recording.ProxyStarted:
 		b.proxies[e.Proxy] = &proxy{}
 	case recording.Connected:
 		*p = proxy{open: true, replica: e.Replica, sinceNS: e.AtNS}
 	case recording.GoAway:
-		p.asked = true
+		p.gotGoAway = true
 	case recording.Closed:
 		*p = proxy{}
-	case recording.Left:
+	case recording.ProxyStopped:
 		*p = proxy{left: true}
 	}
 	return nil
@@ -186,11 +186,11 @@ func (b *book) take(e *recording.Connection) error {
 
 // validate returns an error if the event contradicts the proxy's state. p is nil before the proxy
 // has started.
-func (p *proxy) refuse(e *recording.Connection) error {
+func (p *proxy) validate(e *recording.Connection) error {
 	impossible := func(format string, args ...any) error {
-		return broken("proxy %q is said to be %s: %s", e.Proxy, e.Event, fmt.Sprintf(format, args...))
+		return invalidOutput("proxy %q is said to be %s: %s", e.Proxy, e.Event, fmt.Sprintf(format, args...))
 	}
-	begins := e.Event == recording.Begun
+	begins := e.Event == recording.ProxyStarted
 	switch {
 	case e.Proxy == "":
 		return impossible("it has no name")
@@ -209,7 +209,7 @@ func (p *proxy) refuse(e *recording.Connection) error {
 		open = false
 	case recording.GoAway, recording.Closed:
 		closed = false
-	case recording.Left:
+	case recording.ProxyStopped:
 	default:
 		return impossible("there is no such event")
 	}
@@ -218,7 +218,7 @@ func (p *proxy) refuse(e *recording.Connection) error {
 		return impossible("it has a connection")
 	case !p.open && !closed:
 		return impossible("it has no connection")
-	case e.Event == recording.GoAway && p.asked:
+	case e.Event == recording.GoAway && p.gotGoAway:
 		return impossible("it was asked to leave before")
 	case p.open && e.Replica != p.replica:
 		return impossible("its connection is to %q, not to %q", p.replica, e.Replica)
@@ -231,22 +231,22 @@ func (p *proxy) refuse(e *recording.Connection) error {
 }
 
 // checkAllStopped returns an error if a proxy is still running after the fleet has ended.
-func (b *book) over() error {
+func (b *proxyTracker) checkAllStopped() error {
 	for name, p := range b.proxies {
 		if !p.left {
-			return broken("proxy %q has not left, and the fleet has ended", name)
+			return invalidOutput("proxy %q has not left, and the fleet has ended", name)
 		}
 	}
 	return nil
 }
 
 // emitFleetGap emits a gap from the last batch until now, for a fleet whose output ended early.
-func (t *Tap) lost() {
+func (t *OutputReader) emitFleetGap() {
 	if t.fleet == nil {
 		return
 	}
-	t.send(recording.Fact{Gap: &recording.Gap{
-		Resource: recording.Connections, FromNS: t.offset(t.edgeNS), ToNS: t.cfg.Now().Sub(t.cfg.Base).Nanoseconds(),
+	t.send(recording.Record{Gap: &recording.Gap{
+		Resource: recording.ConnectionsResource, FromNS: t.offset(t.edgeNS), ToNS: t.cfg.Now().Sub(t.cfg.Base).Nanoseconds(),
 		Reason: "the record of the proxies' connections broke off",
 	}})
 }

@@ -12,13 +12,13 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-func (s *script) fleet() *script {
-	return s.add(Line{Hello: &Hello{Client: "grpc", PID: 7, StartNS: at(1000), Fleet: FleetSettings{Proxies: 2, Cohort: "c"}}})
+func (s *outputBuilder) fleet() *outputBuilder {
+	return s.add(Line{Hello: &Hello{Client: "grpc", PID: 7, StartNS: at(1000), Fleet: FleetSettings{Proxies: 2, ProxyVersion: "c"}}})
 }
 
 // interval appends the 100 ms batch number seq. Events without a time are placed in its middle.
-func (s *script) interval(seq int64, events ...recording.Connection) *script {
-	c := &Connections{Seq: seq, FromNS: at(1000 + 100*seq), ToNS: at(1100 + 100*seq), Events: events}
+func (s *outputBuilder) interval(seq int64, events ...recording.Connection) *outputBuilder {
+	c := &ConnectionBatch{Seq: seq, FromNS: at(1000 + 100*seq), ToNS: at(1100 + 100*seq), Events: events}
 	for i := range c.Events {
 		if c.Events[i].AtNS == 0 {
 			c.Events[i].AtNS = at(1050 + 100*seq)
@@ -27,70 +27,72 @@ func (s *script) interval(seq int64, events ...recording.Connection) *script {
 	return s.add(Line{Connections: c})
 }
 
-func (s *script) fleetEnd(totals FleetTotals) *script {
-	return s.add(Line{End: &End{AtNS: at(1000 + 100*totals.Intervals), Fleet: totals}})
+func (s *outputBuilder) fleetEnd(totals FleetTotals) *outputBuilder {
+	return s.add(Line{End: &Summary{AtNS: at(1000 + 100*totals.Intervals), Fleet: totals}})
 }
 
 // proxyEvent returns an event of proxy "p" with the given connection age.
-func one(event recording.ConnectionEvent, replica string, ageMS int64) recording.Connection {
+func proxyEvent(event recording.ConnectionEvent, replica string, ageMS int64) recording.Connection {
 	return recording.Connection{Event: event, Proxy: "p", Replica: replica, AgeNS: ageMS * ms}
 }
 
 // fullLifecycle returns six batches that cover every event type of a proxy.
-func life() *script {
-	return new(script).fleet().
-		interval(0, one(recording.Begun, "", 0), one(recording.Rejected, "b", 0)).interval(1, one(recording.Connected, "a", 0)).
-		interval(2, one(recording.GoAway, "a", 100)).interval(3, one(recording.Closed, "a", 200)).
-		interval(4, one(recording.Connected, "b", 0)).interval(5, one(recording.Left, "b", 100)).
+func fullLifecycle() *outputBuilder {
+	return new(outputBuilder).fleet().
+		interval(0, proxyEvent(recording.ProxyStarted, "", 0), proxyEvent(recording.Rejected, "b", 0)).interval(1, proxyEvent(recording.Connected, "a", 0)).
+		interval(2, proxyEvent(recording.GoAway, "a", 100)).interval(3, proxyEvent(recording.Closed, "a", 200)).
+		interval(4, proxyEvent(recording.Connected, "b", 0)).interval(5, proxyEvent(recording.ProxyStopped, "b", 100)).
 		fleetEnd(FleetTotals{Intervals: 6, Proxies: 1, Connects: 2, GoAways: 1, Closes: 1, Rejects: 1, Open: 1})
 }
 
-func TestARecordOfAFleetBecomesFacts(t *testing.T) {
+func TestFleetOutputBecomesRecords(t *testing.T) {
 	t.Parallel()
-	s := life()
+	s := fullLifecycle()
 	s.lines[3].Connections.LateNS = 51 * ms
 	s.lines[4].Connections.LateNS = 50 * ms
-	r := newTapRig(1700)
+	r := newReaderRig(1700)
 	r.read(t, s.log(0))
 	if err := r.Close(); err != nil || !r.Ended() {
 		t.Errorf("%v, ended %t", err, r.Ended())
 	}
-	fact := func(event recording.ConnectionEvent, replica string, atMS, ageMS int64) recording.Fact {
-		return recording.Fact{T: 1700 * ms, Connection: &recording.Connection{Event: event, Proxy: "p", Replica: replica, AtNS: atMS * ms, AgeNS: ageMS * ms}}
+	fact := func(event recording.ConnectionEvent, replica string, atMS, ageMS int64) recording.Record {
+		return recording.Record{T: 1700 * ms, Connection: &recording.Connection{Event: event, Proxy: "p", Replica: replica, AtNS: atMS * ms, AgeNS: ageMS * ms}}
 	}
-	want := []recording.Fact{
-		fact(recording.Begun, "", 1050, 0), fact(recording.Rejected, "b", 1050, 0), fact(recording.Connected, "a", 1150, 0),
-		fact(recording.GoAway, "a", 1250, 100), {T: 1700 * ms, Late: &recording.Late{Sampler: recording.FleetSampler, ByNS: 51 * ms, AtNS: 1300 * ms}},
-		fact(recording.Closed, "a", 1350, 200), fact(recording.Connected, "b", 1450, 0), fact(recording.Left, "b", 1550, 100),
+	want := []recording.Record{
+		fact(recording.ProxyStarted, "", 1050, 0), fact(recording.Rejected, "b", 1050, 0), fact(recording.Connected, "a", 1150, 0),
+		fact(recording.GoAway, "a", 1250, 100), {T: 1700 * ms, Late: &recording.LateTick{Sampler: recording.FleetSampler, ByNS: 51 * ms, AtNS: 1300 * ms}},
+		fact(recording.Closed, "a", 1350, 200), fact(recording.Connected, "b", 1450, 0), fact(recording.ProxyStopped, "b", 1550, 100),
 	}
 	if diff := cmp.Diff(want, r.facts); diff != "" {
 		t.Error(diff)
 	}
-	if got, want := r.Fleet(), (FleetTotals{Intervals: 6, Proxies: 1, Connects: 2, GoAways: 1, Closes: 1, Rejects: 1, Open: 1}); got != want {
+	if got, want := r.FleetTotals(), (FleetTotals{Intervals: 6, Proxies: 1, Connects: 2, GoAways: 1, Closes: 1, Rejects: 1, Open: 1}); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 }
 
-func TestARecordOfAFleetThatBreaksOffIsAGap(t *testing.T) {
+func TestTruncatedFleetOutputLeavesAGap(t *testing.T) {
 	t.Parallel()
-	s := new(script).fleet().interval(0, one(recording.Begun, "", 0))
-	r := newTapRig(1900)
+	s := new(outputBuilder).fleet().interval(0, proxyEvent(recording.ProxyStarted, "", 0))
+	r := newReaderRig(1900)
 	r.read(t, s.log(0))
-	if err := r.Close(); !errors.Is(err, ErrNotWhole) {
+	if err := r.Close(); !errors.Is(err, ErrInvalidOutput) {
 		t.Errorf("error %v", err)
 	}
-	want := recording.Gap{Resource: recording.Connections, FromNS: 1100 * ms, ToNS: 1900 * ms, Reason: "the record of the proxies' connections broke off"}
+	want := recording.Gap{Resource: recording.ConnectionsResource, FromNS: 1100 * ms, ToNS: 1900 * ms, Reason: "the record of the proxies' connections broke off"}
 	if last := r.facts[len(r.facts)-1].Gap; last == nil || *last != want {
 		t.Errorf("%+v, want %+v", last, want)
 	}
 }
 
-func TestRecordsOfFleetsThatAreNotWholeAreRefused(t *testing.T) {
+func TestInvalidFleetOutputIsRejected(t *testing.T) {
 	t.Parallel()
-	begun := func() *script { return new(script).fleet().interval(0, one(recording.Begun, "", 0)) }
-	open := func() *script { return begun().interval(1, one(recording.Connected, "a", 0)) }
-	left := func() *script { return begun().interval(1, one(recording.Left, "", 0)) }
-	moved := func(change func(*Connections)) *script {
+	begun := func() *outputBuilder {
+		return new(outputBuilder).fleet().interval(0, proxyEvent(recording.ProxyStarted, "", 0))
+	}
+	open := func() *outputBuilder { return begun().interval(1, proxyEvent(recording.Connected, "a", 0)) }
+	left := func() *outputBuilder { return begun().interval(1, proxyEvent(recording.ProxyStopped, "", 0)) }
+	moved := func(change func(*ConnectionBatch)) *outputBuilder {
 		s := begun()
 		change(s.lines[1].Connections)
 		return s
@@ -98,48 +100,48 @@ func TestRecordsOfFleetsThatAreNotWholeAreRefused(t *testing.T) {
 	totals := FleetTotals{Intervals: 2, Proxies: 1}
 	for _, tt := range []struct {
 		name string
-		s    *script
+		s    *outputBuilder
 		want string
 	}{
-		{"before hello", new(script).interval(0), "before the client said hello"},
-		{"of a client that sends requests", new(script).hello().interval(0), "of a client that is no fleet"},
-		{"requests of a fleet", new(script).fleet().bin(0), "requests of a fleet"},
-		{"an interval is missing", new(script).fleet().interval(1), "interval 1 follows interval -1"},
-		{"a hole between intervals", moved(func(c *Connections) { c.FromNS += ms }), "begins 1ms after the last one ended"},
-		{"an interval that ends before it begins", moved(func(c *Connections) { c.ToNS = c.FromNS - 1 }), "interval 0 lasts -1ns"},
-		{"an interval that ended before it was due", moved(func(c *Connections) { c.LateNS = -1 }), "ended 1ns before it was due"},
-		{"an event before the interval", moved(func(c *Connections) { c.Events[0].AtNS = c.FromNS - 1 }), "out of its order"},
-		{"an event after the interval", moved(func(c *Connections) { c.Events[0].AtNS = c.ToNS + 1 }), "out of its order"},
-		{"events in another order", new(script).fleet().interval(0, recording.Connection{Event: recording.Begun, Proxy: "p", AtNS: at(1060)}, one(recording.Connected, "a", 0)), "out of its order"},
-		{"a proxy without a name", new(script).fleet().interval(0, recording.Connection{Event: recording.Begun}), "it has no name"},
-		{"a proxy that has not begun", new(script).fleet().interval(0, one(recording.Connected, "a", 0)), "it has not begun"},
-		{"a proxy that begins twice", begun().interval(1, one(recording.Begun, "", 0)), "it was there before"},
-		{"a proxy that comes back", left().interval(2, one(recording.Connected, "a", 0)), "it has left"},
-		{"a second connection", open().interval(2, one(recording.Connected, "a", 0)), "it has a connection"},
-		{"a refusal of one that is connected", open().interval(2, one(recording.Rejected, "", 0)), "it has a connection"},
-		{"an end without a connection", begun().interval(1, one(recording.Closed, "", 0)), "it has no connection"},
-		{"a request to leave without a connection", begun().interval(1, one(recording.GoAway, "", 0)), "it has no connection"},
-		{"two requests to leave", open().interval(2, one(recording.GoAway, "a", 100), one(recording.GoAway, "a", 100)), "it was asked to leave before"},
-		{"the end of another replica's connection", open().interval(2, one(recording.Closed, "b", 100)), `its connection is to "a", not to "b"`},
-		{"an age that is not that of the connection", open().interval(2, one(recording.Closed, "a", 99)), "with an age of 99ms"},
-		{"an age without a connection", begun().interval(1, one(recording.Rejected, "", 1)), "with an age of 1ms"},
+		{"before hello", new(outputBuilder).interval(0), "before the client said hello"},
+		{"of a client that sends requests", new(outputBuilder).hello().interval(0), "of a client that is no fleet"},
+		{"requests of a fleet", new(outputBuilder).fleet().bin(0), "requests of a fleet"},
+		{"an interval is missing", new(outputBuilder).fleet().interval(1), "interval 1 follows interval -1"},
+		{"a hole between intervals", moved(func(c *ConnectionBatch) { c.FromNS += ms }), "begins 1ms after the last one ended"},
+		{"an interval that ends before it begins", moved(func(c *ConnectionBatch) { c.ToNS = c.FromNS - 1 }), "interval 0 lasts -1ns"},
+		{"an interval that ended before it was due", moved(func(c *ConnectionBatch) { c.LateNS = -1 }), "ended 1ns before it was due"},
+		{"an event before the interval", moved(func(c *ConnectionBatch) { c.Events[0].AtNS = c.FromNS - 1 }), "out of its order"},
+		{"an event after the interval", moved(func(c *ConnectionBatch) { c.Events[0].AtNS = c.ToNS + 1 }), "out of its order"},
+		{"events in another order", new(outputBuilder).fleet().interval(0, recording.Connection{Event: recording.ProxyStarted, Proxy: "p", AtNS: at(1060)}, proxyEvent(recording.Connected, "a", 0)), "out of its order"},
+		{"a proxy without a name", new(outputBuilder).fleet().interval(0, recording.Connection{Event: recording.ProxyStarted}), "it has no name"},
+		{"a proxy that has not begun", new(outputBuilder).fleet().interval(0, proxyEvent(recording.Connected, "a", 0)), "it has not begun"},
+		{"a proxy that begins twice", begun().interval(1, proxyEvent(recording.ProxyStarted, "", 0)), "it was there before"},
+		{"a proxy that comes back", left().interval(2, proxyEvent(recording.Connected, "a", 0)), "it has left"},
+		{"a second connection", open().interval(2, proxyEvent(recording.Connected, "a", 0)), "it has a connection"},
+		{"a refusal of one that is connected", open().interval(2, proxyEvent(recording.Rejected, "", 0)), "it has a connection"},
+		{"an end without a connection", begun().interval(1, proxyEvent(recording.Closed, "", 0)), "it has no connection"},
+		{"a request to leave without a connection", begun().interval(1, proxyEvent(recording.GoAway, "", 0)), "it has no connection"},
+		{"two requests to leave", open().interval(2, proxyEvent(recording.GoAway, "a", 100), proxyEvent(recording.GoAway, "a", 100)), "it was asked to leave before"},
+		{"the end of another replica's connection", open().interval(2, proxyEvent(recording.Closed, "b", 100)), `its connection is to "a", not to "b"`},
+		{"an age that is not that of the connection", open().interval(2, proxyEvent(recording.Closed, "a", 99)), "with an age of 99ms"},
+		{"an age without a connection", begun().interval(1, proxyEvent(recording.Rejected, "", 1)), "with an age of 1ms"},
 		{"an attempt that was accepted after it was over", begun().interval(1, recording.Connection{Event: recording.Rejected, Proxy: "p", AtNS: at(1150), TookNS: ms, AcceptedNS: 2 * ms}), "after an attempt of 1ms, accepted after 2ms"},
-		{"an event that there is none", begun().interval(1, one("lost", "", 0)), "there is no such event"},
+		{"an event that there is none", begun().interval(1, proxyEvent("lost", "", 0)), "there is no such event"},
 		{"other totals", left().fleetEnd(FleetTotals{Intervals: 2, Proxies: 2}), "the client counts"},
-		{"totals of requests", left().add(Line{End: &End{AtNS: at(1200), Due: 1, Fleet: totals}}), "the client counts"},
+		{"totals of requests", left().add(Line{End: &Summary{AtNS: at(1200), Due: 1, Fleet: totals}}), "the client counts"},
 		{"a proxy that did not leave", begun().interval(1).fleetEnd(totals), `proxy "p" has not left`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			err := newTapRig(1400).Read(strings.NewReader(tt.s.log(0)))
-			if !errors.Is(err, ErrNotWhole) || !strings.Contains(err.Error(), tt.want) {
+			err := newReaderRig(1400).Read(strings.NewReader(tt.s.log(0)))
+			if !errors.Is(err, ErrInvalidOutput) || !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("error %v, want %q", err, tt.want)
 			}
 		})
 	}
 }
 
-func TestClocksOfAFleetThatDisagreeAreFound(t *testing.T) {
+func TestFleetClockSkewIsDetected(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name  string
@@ -155,8 +157,8 @@ func TestClocksOfAFleetThatDisagreeAreFound(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			r := newTapRig(0)
-			s := new(script).fleet().interval(0)
+			r := newReaderRig(0)
+			s := new(outputBuilder).fleet().interval(0)
 			s.lines[1].Connections.LateNS = tt.late * ms
 			lines := strings.SplitAfter(s.log(0), "\n")
 			r.read(t, lines[0])
@@ -169,16 +171,16 @@ func TestClocksOfAFleetThatDisagreeAreFound(t *testing.T) {
 	}
 }
 
-func TestAResumedLogOfAFleetIsReadOn(t *testing.T) {
+func TestFleetLogCanBeResumed(t *testing.T) {
 	t.Parallel()
-	s := life()
+	s := fullLifecycle()
 	whole := s.log(0)
 	for from := range s.lines {
 		for cut := 0; cut < len(whole); cut += 7 {
 			if strings.Count(whole[:cut], "\n") < from {
 				continue // resumed too late
 			}
-			r := newTapRig(1700)
+			r := newReaderRig(1700)
 			r.read(t, whole[:cut])
 			r.read(t, s.log(from))
 			if err := r.Close(); err != nil || len(r.facts) != 7 {
@@ -189,7 +191,7 @@ func TestAResumedLogOfAFleetIsReadOn(t *testing.T) {
 }
 
 // checkConnectionRecords checks that each proxy's events are in a possible order.
-func wholeFleet(facts []recording.Fact) error {
+func checkConnectionRecords(facts []recording.Record) error {
 	since := map[string]time.Duration{}
 	for _, f := range facts {
 		c := f.Connection
@@ -210,7 +212,7 @@ func wholeFleet(facts []recording.Fact) error {
 		switch c.Event {
 		case recording.Connected:
 			since[c.Proxy] = time.Duration(c.AtNS)
-		case recording.Closed, recording.Left:
+		case recording.Closed, recording.ProxyStopped:
 			delete(since, c.Proxy)
 		}
 	}

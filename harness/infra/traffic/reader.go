@@ -17,28 +17,28 @@ import (
 // ErrInvalidOutput means that a client's output cannot be trusted: lines are missing, counts do not
 // add up, or clocks disagree. Other errors of OutputReader.Read come from the io.Reader, and
 // reading can resume after them.
-var ErrNotWhole = errors.New("the client's record is not whole")
+var ErrInvalidOutput = errors.New("the client's record is not whole")
 
 // Defaults of OutputReaderConfig.
 const (
 	// defaultMaxClockSkew allows for reading one machine's clock at different moments. A larger
 	// skew indicates a different clock.
-	defaultEarly = 20 * time.Millisecond
+	defaultMaxClockSkew = 20 * time.Millisecond
 	// defaultMaxDelay allows for a busy kubelet, which forwards the logs.
-	defaultDelay = 5 * time.Second
+	defaultMaxDelay = 5 * time.Second
 )
 
 // maxLosslessReconnect is how quickly a stream closed at the maximum connection age must return for
 // its gap to be lossless. istiod debounces changes for 100 ms and includes missed ones in the first
 // response.
-const quickReturn = time.Second
+const maxLosslessReconnect = time.Second
 
 // maxLine is the maximum line length in bytes. A bin with a hundred pods and many causes has about
 // 10 kB.
 const maxLine = 1 << 20
 
 // OutputReaderConfig specifies the client to read and the recording's clock.
-type TapConfig struct {
+type OutputReaderConfig struct {
 	// Client is the name that the client must report. Lines that are not JSON are recorded as log
 	// lines of the component "traffic-<client>".
 	Client string
@@ -47,54 +47,54 @@ type TapConfig struct {
 	// Now is the recording's clock; like Base it should have a monotonic reading.
 	Now func() time.Time
 	// MaxClockSkew is how long before its end a bin may arrive. 0 means 20 ms.
-	Early time.Duration
+	MaxClockSkew time.Duration
 	// MaxDelay is how long after its last request's timeout a bin may arrive. 0 means 5 s. It is
 	// not enforced for the first MaxDelay of a Read, while the log's backlog is read.
-	Delay time.Duration
+	MaxDelay time.Duration
 }
 
 // OutputReader validates the output lines of one client and converts them to records. Only Started
 // and FleetTotals are safe for concurrent use.
-type Tap struct {
-	cfg     TapConfig
-	emit    func(recording.Fact)
+type OutputReader struct {
+	cfg     OutputReaderConfig
+	emit    func(recording.Record)
 	started chan struct{}
 
 	next   int64  // number of the next line
 	hello  *Hello // nil until received
-	ended  *End
+	ended  *Summary
 	seq    int64 // number of the next bin
 	edgeNS int64 // required start of the next bin
-	totals End
+	totals Summary
 	up     bool
-	down   *Stream // the last disconnect, while the stream is down
-	fleet  *book   // nil for a load client
+	down   *StreamEvent  // the last disconnect, while the stream is down
+	fleet  *proxyTracker // nil for a load client
 	began  time.Time
 }
 
 // NewOutputReader returns a reader that calls emit from the goroutine that calls Read.
-func NewTap(cfg TapConfig, emit func(recording.Fact)) *Tap {
-	if cfg.Early == 0 {
-		cfg.Early = defaultEarly
+func NewOutputReader(cfg OutputReaderConfig, emit func(recording.Record)) *OutputReader {
+	if cfg.MaxClockSkew == 0 {
+		cfg.MaxClockSkew = defaultMaxClockSkew
 	}
-	if cfg.Delay == 0 {
-		cfg.Delay = defaultDelay
+	if cfg.MaxDelay == 0 {
+		cfg.MaxDelay = defaultMaxDelay
 	}
-	return &Tap{cfg: cfg, emit: emit, started: make(chan struct{})}
+	return &OutputReader{cfg: cfg, emit: emit, started: make(chan struct{})}
 }
 
 // Started returns a channel that is closed when the client's Hello line has been read.
-func (t *Tap) Started() <-chan struct{} { return t.started }
+func (t *OutputReader) Started() <-chan struct{} { return t.started }
 
 // Ended reports whether the client's final summary line has been read.
-func (t *Tap) Ended() bool { return t.ended != nil }
+func (t *OutputReader) Ended() bool { return t.ended != nil }
 
 // Hello returns the client's Hello line, or nil if none has been read.
-func (t *Tap) Hello() *Hello { return t.hello }
+func (t *OutputReader) Hello() *Hello { return t.hello }
 
 // Read processes lines until EOF, which is not an error. It can be called again with a reopened
 // log: lines already read are skipped, and a partial last line is expected to be sent again.
-func (t *Tap) Read(r io.Reader) error {
+func (t *OutputReader) Read(r io.Reader) error {
 	t.began = t.cfg.Now()
 	lines := bufio.NewReaderSize(r, 64<<10)
 	last := int64(-1) // number of the last line of this reader
@@ -107,7 +107,7 @@ func (t *Tap) Read(r io.Reader) error {
 			return err
 		}
 		if !strings.HasPrefix(raw, "{") {
-			t.send(recording.Fact{Log: &recording.Log{Component: "traffic-" + t.cfg.Client, Line: raw}})
+			t.send(recording.Record{Log: &recording.Log{Component: "traffic-" + t.cfg.Client, Line: raw}})
 			continue
 		}
 		if last, err = t.line([]byte(raw), last); err != nil {
@@ -117,13 +117,13 @@ func (t *Tap) Read(r io.Reader) error {
 }
 
 // Close emits any open gaps. It returns an error if the client's summary line is missing.
-func (t *Tap) Close() error {
+func (t *OutputReader) Close() error {
 	if t.down != nil {
 		t.gap(t.cfg.Now().Sub(t.cfg.Base).Nanoseconds(), "not back when the record ended", false)
 	}
 	if t.ended == nil {
-		t.lost()
-		return broken("the client did not say that it ended: its last line is number %d", t.next-1)
+		t.emitFleetGap()
+		return invalidOutput("the client did not say that it ended: its last line is number %d", t.next-1)
 	}
 	return nil
 }
@@ -136,7 +136,7 @@ func readLine(r *bufio.Reader) (string, error) {
 		line = append(line, part...)
 		switch {
 		case len(line) > maxLine:
-			return "", broken("a line of more than %d bytes", maxLine)
+			return "", invalidOutput("a line of more than %d bytes", maxLine)
 		case errors.Is(err, bufio.ErrBufferFull):
 			continue
 		case err != nil:
@@ -147,22 +147,22 @@ func readLine(r *bufio.Reader) (string, error) {
 }
 
 // line processes one JSON line and returns its number.
-func (t *Tap) line(raw []byte, last int64) (int64, error) {
+func (t *OutputReader) line(raw []byte, last int64) (int64, error) {
 	l, err := decode(raw)
 	if err != nil {
-		return last, broken("a line after number %d: %v: %.120s", t.next-1, err, raw)
+		return last, invalidOutput("a line after number %d: %v: %.120s", t.next-1, err, raw)
 	}
 	switch {
 	case last >= 0 && l.N != last+1:
-		return last, broken("line %d follows line %d", l.N, last)
+		return last, invalidOutput("line %d follows line %d", l.N, last)
 	case l.N < 0 || l.N > t.next:
-		return last, broken("lines %d to %d are missing", t.next, l.N-1)
+		return last, invalidOutput("lines %d to %d are missing", t.next, l.N-1)
 	case l.N < t.next:
-		return l.N, t.again(l)
+		return l.N, t.checkNotRestarted(l)
 	case t.ended != nil:
-		return last, broken("line %d comes after the last one", l.N)
+		return last, invalidOutput("line %d comes after the last one", l.N)
 	}
-	if err := t.take(l); err != nil {
+	if err := t.handleLine(l); err != nil {
 		return last, fmt.Errorf("line %d: %w", l.N, err)
 	}
 	t.next++
@@ -170,17 +170,17 @@ func (t *Tap) line(raw []byte, last int64) (int64, error) {
 }
 
 // checkNotRestarted rejects a repeated line that comes from a new client process.
-func (t *Tap) again(l Line) error {
+func (t *OutputReader) checkNotRestarted(l Line) error {
 	if l.Hello != nil && t.hello != nil && *l.Hello != *t.hello {
-		return broken("the client started again: it was process %d, it is process %d", t.hello.PID, l.Hello.PID)
+		return invalidOutput("the client started again: it was process %d, it is process %d", t.hello.PID, l.Hello.PID)
 	}
 	return nil
 }
 
-func (t *Tap) take(l Line) error {
+func (t *OutputReader) handleLine(l Line) error {
 	switch {
 	case l.Hello != nil:
-		return t.greet(l.Hello)
+		return t.handleHello(l.Hello)
 	case l.Bin != nil:
 		return t.bin(l.Bin)
 	case l.Weights != nil:
@@ -193,26 +193,26 @@ func (t *Tap) take(l Line) error {
 	return t.end(l.End)
 }
 
-func (t *Tap) greet(h *Hello) error {
+func (t *OutputReader) handleHello(h *Hello) error {
 	switch {
 	case t.hello != nil:
-		return broken("the client says hello twice")
+		return invalidOutput("the client says hello twice")
 	case h.Client != t.cfg.Client:
-		return broken("the client is %q, want %q", h.Client, t.cfg.Client)
+		return invalidOutput("the client is %q, want %q", h.Client, t.cfg.Client)
 	case h.Fleet == (FleetSettings{}) && h.Settings.Rate <= 0:
-		return broken("a rate of %g requests a second", h.Settings.Rate)
+		return invalidOutput("a rate of %g requests a second", h.Settings.Rate)
 	case h.Settings.TimeoutNS < 0:
-		return broken("a time limit of %d ns", h.Settings.TimeoutNS)
+		return invalidOutput("a time limit of %d ns", h.Settings.TimeoutNS)
 	}
 	t.hello, t.edgeNS = h, h.StartNS
 	if h.Fleet != (FleetSettings{}) {
-		t.fleet = newBook()
+		t.fleet = newProxyTracker()
 	}
 	close(t.started)
 	return nil
 }
 
-func (t *Tap) bin(b *Bin) error {
+func (t *OutputReader) bin(b *Bin) error {
 	if err := t.checkBin(b); err != nil {
 		return err
 	}
@@ -223,7 +223,7 @@ func (t *Tap) bin(b *Bin) error {
 	t.totals.Due += b.Due
 	t.totals.Answered += answered
 	t.totals.Failed += failed
-	t.send(recording.Fact{Traffic: &recording.Traffic{
+	t.send(recording.Record{Traffic: &recording.Traffic{
 		Client: t.cfg.Client, Seq: b.Seq, FromNS: t.offset(b.FromNS), ToNS: t.offset(b.ToNS), Due: b.Due,
 		Answers: b.Answers, Failures: b.Failures, LateNS: b.LateNS, Latency: b.Latency,
 	}})
@@ -232,33 +232,33 @@ func (t *Tap) bin(b *Bin) error {
 
 // checkBin rejects a bin that does not follow the previous one, has inconsistent counts, or arrived
 // too early or too late.
-func (t *Tap) checkBin(b *Bin) error {
+func (t *OutputReader) checkBin(b *Bin) error {
 	switch {
 	case t.hello == nil:
-		return broken("requests before the client said hello")
+		return invalidOutput("requests before the client said hello")
 	case t.fleet != nil:
-		return broken("requests of a fleet, which sends none")
+		return invalidOutput("requests of a fleet, which sends none")
 	case b.Seq != t.seq:
-		return broken("bin %d follows bin %d", b.Seq, t.seq-1)
+		return invalidOutput("bin %d follows bin %d", b.Seq, t.seq-1)
 	case b.FromNS != t.edgeNS:
-		return broken("bin %d begins %v after the last one ended", b.Seq, time.Duration(b.FromNS-t.edgeNS))
+		return invalidOutput("bin %d begins %v after the last one ended", b.Seq, time.Duration(b.FromNS-t.edgeNS))
 	case b.ToNS <= b.FromNS:
-		return broken("bin %d lasts %v", b.Seq, time.Duration(b.ToNS-b.FromNS))
+		return invalidOutput("bin %d lasts %v", b.Seq, time.Duration(b.ToNS-b.FromNS))
 	case b.LateNS < 0:
-		return broken("bin %d was sent %v before it was due", b.Seq, time.Duration(-b.LateNS))
+		return invalidOutput("bin %d was sent %v before it was due", b.Seq, time.Duration(-b.LateNS))
 	}
 	if err := checkCounts(b); err != nil {
 		return err
 	}
 	if !t.onSchedule(b) {
-		return broken("bin %d has %d requests due in %v, at %g a second", b.Seq, b.Due, time.Duration(b.ToNS-b.FromNS), t.hello.Settings.Rate)
+		return invalidOutput("bin %d has %d requests due in %v, at %g a second", b.Seq, b.Due, time.Duration(b.ToNS-b.FromNS), t.hello.Settings.Rate)
 	}
 	return t.checkClock(b)
 }
 
 // onSchedule reports whether the bin's request count matches the configured rate, within one for
 // rounding. A lower count would mean unmeasured requests.
-func (t *Tap) onSchedule(b *Bin) bool {
+func (t *OutputReader) onSchedule(b *Bin) bool {
 	want := t.hello.Settings.Rate * time.Duration(b.ToNS-b.FromNS).Seconds()
 	return math.Abs(float64(b.Due)-want) <= 1
 }
@@ -278,40 +278,40 @@ func checkCounts(b *Bin) error {
 	answered, failed := b.Counts()
 	switch {
 	case least < 1:
-		return broken("bin %d counts %d of something", b.Seq, least)
+		return invalidOutput("bin %d counts %d of something", b.Seq, least)
 	case answered+failed != b.Due:
-		return broken("bin %d: %d requests were due, %d were answered and %d failed", b.Seq, b.Due, answered, failed)
+		return invalidOutput("bin %d: %d requests were due, %d were answered and %d failed", b.Seq, b.Due, answered, failed)
 	case slow != answered:
-		return broken("bin %d: %d requests were answered, %d have a latency", b.Seq, answered, slow)
+		return invalidOutput("bin %d: %d requests were answered, %d have a latency", b.Seq, answered, slow)
 	}
 	return nil
 }
 
 // checkClock detects clock skew: a bin must arrive after its end, and not too long after.
-func (t *Tap) checkClock(b *Bin) error {
-	return t.checkAge(fmt.Sprintf("bin %d", b.Seq), b.ToNS, time.Duration(t.hello.Settings.TimeoutNS+b.LateNS)+t.cfg.Delay)
+func (t *OutputReader) checkClock(b *Bin) error {
+	return t.checkAge(fmt.Sprintf("bin %d", b.Seq), b.ToNS, time.Duration(t.hello.Settings.TimeoutNS+b.LateNS)+t.cfg.MaxDelay)
 }
 
 // checkAge returns an error if an interval that ended at toNS arrived too early, or more than limit
 // late.
-func (t *Tap) checkAge(what string, toNS int64, limit time.Duration) error {
+func (t *OutputReader) checkAge(what string, toNS int64, limit time.Duration) error {
 	now := t.cfg.Now()
 	age := now.Sub(t.cfg.Base) - time.Duration(t.offset(toNS))
-	if age < -t.cfg.Early {
-		return broken("%s was received %v before it ended: the clocks disagree", what, -age)
+	if age < -t.cfg.MaxClockSkew {
+		return invalidOutput("%s was received %v before it ended: the clocks disagree", what, -age)
 	}
-	if age > limit && now.Sub(t.began) > t.cfg.Delay {
-		return broken("%s was received %v after it ended, the limit is %v: the clocks disagree, or the log is not followed", what, age, limit)
+	if age > limit && now.Sub(t.began) > t.cfg.MaxDelay {
+		return invalidOutput("%s was received %v after it ended, the limit is %v: the clocks disagree, or the log is not followed", what, age, limit)
 	}
 	return nil
 }
 
-func (t *Tap) weights(w *Weights) error {
+func (t *OutputReader) weights(w *Weights) error {
 	if !t.up {
-		return broken("weights of route %q without a stream", w.Route)
+		return invalidOutput("weights of route %q without a stream", w.Route)
 	}
 	for _, target := range slices.Sorted(maps.Keys(w.Percent)) {
-		t.send(recording.Fact{Sample: &recording.Sample{
+		t.send(recording.Record{Sample: &recording.Sample{
 			Series: recording.DeliveredWeight, Labels: map[string]string{"route": w.Route, "target": target},
 			Value: w.Percent[target], AtNS: t.offset(w.AtNS),
 		}})
@@ -319,9 +319,9 @@ func (t *Tap) weights(w *Weights) error {
 	return nil
 }
 
-func (t *Tap) stream(s *Stream) error {
+func (t *OutputReader) stream(s *StreamEvent) error {
 	if s.Up == t.up {
-		return broken("the stream from istiod is said to be up (%t) twice", s.Up)
+		return invalidOutput("the stream from istiod is said to be up (%t) twice", s.Up)
 	}
 	t.up = s.Up
 	switch {
@@ -329,9 +329,9 @@ func (t *Tap) stream(s *Stream) error {
 		t.down = s
 	case t.down != nil:
 		away := time.Duration(s.AtNS - t.down.AtNS)
-		lossless := s.Same && t.down.Planned && away < quickReturn
+		lossless := s.SameWeights && t.down.MaxAgeReached && away < maxLosslessReconnect
 		weights := "other weights"
-		if s.Same {
+		if s.SameWeights {
 			weights = "the same weights"
 		}
 		t.gap(t.offset(s.AtNS), fmt.Sprintf("back after %v with %s", away, weights), lossless)
@@ -340,19 +340,19 @@ func (t *Tap) stream(s *Stream) error {
 }
 
 // gap emits a gap for the time in which the xDS stream was down.
-func (t *Tap) gap(toNS int64, how string, lossless bool) {
-	t.send(recording.Fact{Gap: &recording.Gap{
-		Resource: recording.Delivered, FromNS: t.offset(t.down.AtNS), ToNS: toNS, Lossless: lossless, Reason: t.down.Reason + "; " + how,
+func (t *OutputReader) gap(toNS int64, how string, lossless bool) {
+	t.send(recording.Record{Gap: &recording.Gap{
+		Resource: recording.DeliveredResource, FromNS: t.offset(t.down.AtNS), ToNS: toNS, Lossless: lossless, Reason: t.down.Reason + "; " + how,
 	}})
 	t.down = nil
 }
 
-func (t *Tap) end(e *End) error {
-	if want := (End{AtNS: e.AtNS, Bins: t.totals.Bins, Due: t.totals.Due, Answered: t.totals.Answered, Failed: t.totals.Failed, Fleet: t.Fleet()}); *e != want {
-		return broken("the client counts %+v, its lines %+v", *e, want)
+func (t *OutputReader) end(e *Summary) error {
+	if want := (Summary{AtNS: e.AtNS, Bins: t.totals.Bins, Due: t.totals.Due, Answered: t.totals.Answered, Failed: t.totals.Failed, Fleet: t.FleetTotals()}); *e != want {
+		return invalidOutput("the client counts %+v, its lines %+v", *e, want)
 	}
 	if t.fleet != nil {
-		if err := t.fleet.over(); err != nil {
+		if err := t.fleet.checkAllStopped(); err != nil {
 			return err
 		}
 	}
@@ -364,13 +364,13 @@ func (t *Tap) end(e *End) error {
 }
 
 // offset converts a client's Unix time to an offset from the recording's base.
-func (t *Tap) offset(unixNS int64) int64 { return unixNS - t.cfg.Base.UnixNano() }
+func (t *OutputReader) offset(unixNS int64) int64 { return unixNS - t.cfg.Base.UnixNano() }
 
-func (t *Tap) send(f recording.Fact) {
+func (t *OutputReader) send(f recording.Record) {
 	f.T = t.cfg.Now().Sub(t.cfg.Base).Nanoseconds()
 	t.emit(f)
 }
 
-func broken(format string, args ...any) error {
-	return fmt.Errorf("%w: %s", ErrNotWhole, fmt.Sprintf(format, args...))
+func invalidOutput(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", ErrInvalidOutput, fmt.Sprintf(format, args...))
 }

@@ -24,23 +24,23 @@ const ms = int64(time.Millisecond)
 func at(offsetMS int64) int64 { return testBase.UnixNano() + offsetMS*ms }
 
 // outputBuilder builds the output of a client that sends ten requests per 100 ms bin.
-type script struct {
+type outputBuilder struct {
 	lines []Line
 }
 
-func (s *script) add(l Line) *script {
+func (s *outputBuilder) add(l Line) *outputBuilder {
 	l.N = int64(len(s.lines))
 	s.lines = append(s.lines, l)
 	return s
 }
 
-func (s *script) hello() *script {
-	return s.add(Line{Hello: &Hello{Client: "grpc", PID: 7, StartNS: at(1000), Settings: Settings{Transport: "grpc", Rate: 100, TimeoutNS: 1000 * ms, BinNS: 100 * ms}}})
+func (s *outputBuilder) hello() *outputBuilder {
+	return s.add(Line{Hello: &Hello{Client: "grpc", PID: 7, StartNS: at(1000), Settings: LoadSettings{Transport: "grpc", Rate: 100, TimeoutNS: 1000 * ms, BinNS: 100 * ms}}})
 }
 
-func (s *script) bin(seq int64, change ...func(*Bin)) *script {
+func (s *outputBuilder) bin(seq int64, change ...func(*Bin)) *outputBuilder {
 	b := &Bin{Seq: seq, FromNS: at(1000 + 100*seq), ToNS: at(1100 + 100*seq), Due: 10,
-		Answers:  []recording.Answer{{Version: "v1", Pod: "a", N: 6}, {Version: "v2", Pod: "b", N: 1}},
+		Answers:  []recording.PodResponses{{Version: "v1", Pod: "a", N: 6}, {Version: "v2", Pod: "b", N: 1}},
 		Failures: []recording.Failure{{Cause: recording.Refused, Text: "no", N: 3}},
 		Latency:  []recording.Bucket{{US: 100, N: 7}}}
 	for _, f := range change {
@@ -49,18 +49,18 @@ func (s *script) bin(seq int64, change ...func(*Bin)) *script {
 	return s.add(Line{Bin: b})
 }
 
-func (s *script) stream(x Stream) *script { return s.add(Line{Stream: &x}) }
+func (s *outputBuilder) stream(x StreamEvent) *outputBuilder { return s.add(Line{Stream: &x}) }
 
-func (s *script) weights(atMS int64, percent map[string]float64) *script {
+func (s *outputBuilder) weights(atMS int64, percent map[string]float64) *outputBuilder {
 	return s.add(Line{Weights: &Weights{AtNS: at(atMS), Route: "primary", Percent: percent}})
 }
 
-func (s *script) end(bins int64) *script {
-	return s.add(Line{End: &End{AtNS: at(1000 + 100*bins), Bins: bins, Due: 10 * bins, Answered: 7 * bins, Failed: 3 * bins}})
+func (s *outputBuilder) end(bins int64) *outputBuilder {
+	return s.add(Line{End: &Summary{AtNS: at(1000 + 100*bins), Bins: bins, Due: 10 * bins, Answered: 7 * bins, Failed: 3 * bins}})
 }
 
 // log returns the output starting at line number from.
-func (s *script) log(from int) string {
+func (s *outputBuilder) log(from int) string {
 	var out bytes.Buffer
 	for _, l := range s.lines[from:] {
 		raw, err := json.Marshal(l)
@@ -73,64 +73,64 @@ func (s *script) log(from int) string {
 }
 
 // readerRig is an OutputReader with a fake clock, set as an offset from the base.
-type tapRig struct {
-	*Tap
+type readerRig struct {
+	*OutputReader
 	nowMS int64
-	facts []recording.Fact
+	facts []recording.Record
 }
 
-func newTapRig(nowMS int64) *tapRig {
-	r := &tapRig{nowMS: nowMS}
-	r.Tap = NewTap(TapConfig{Client: "grpc", Base: testBase, Now: func() time.Time { return testBase.Add(time.Duration(r.nowMS * ms)) }},
-		func(f recording.Fact) { r.facts = append(r.facts, f) })
+func newReaderRig(nowMS int64) *readerRig {
+	r := &readerRig{nowMS: nowMS}
+	r.OutputReader = NewOutputReader(OutputReaderConfig{Client: "grpc", Base: testBase, Now: func() time.Time { return testBase.Add(time.Duration(r.nowMS * ms)) }},
+		func(f recording.Record) { r.facts = append(r.facts, f) })
 	return r
 }
 
-func (r *tapRig) read(t *testing.T, text string) {
+func (r *readerRig) read(t *testing.T, text string) {
 	t.Helper()
 	if err := r.Read(strings.NewReader(text)); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestARecordBecomesFacts(t *testing.T) {
+func TestLoadOutputBecomesRecords(t *testing.T) {
 	t.Parallel()
-	s := new(script).stream(Stream{AtNS: at(900), Up: true}).weights(900, map[string]float64{"stable": 95, "canary": 5}).hello().bin(0).bin(1).end(2)
-	r := newTapRig(1300)
+	s := new(outputBuilder).stream(StreamEvent{AtNS: at(900), Up: true}).weights(900, map[string]float64{"stable": 95, "canary": 5}).hello().bin(0).bin(1).end(2)
+	r := newReaderRig(1300)
 	r.read(t, s.log(0))
 	if err := r.Close(); err != nil || !r.Ended() || r.Hello().PID != 7 {
 		t.Errorf("%v, ended %t", err, r.Ended())
 	}
 	<-r.Started()
 	const now = 1300 * int64(time.Millisecond)
-	traffic := func(seq int64) recording.Fact {
-		return recording.Fact{T: now, Traffic: &recording.Traffic{
+	traffic := func(seq int64) recording.Record {
+		return recording.Record{T: now, Traffic: &recording.Traffic{
 			Client: "grpc", Seq: seq, FromNS: (1000 + 100*seq) * ms, ToNS: (1100 + 100*seq) * ms, Due: 10,
-			Answers:  []recording.Answer{{Version: "v1", Pod: "a", N: 6}, {Version: "v2", Pod: "b", N: 1}},
+			Answers:  []recording.PodResponses{{Version: "v1", Pod: "a", N: 6}, {Version: "v2", Pod: "b", N: 1}},
 			Failures: []recording.Failure{{Cause: recording.Refused, Text: "no", N: 3}},
 			Latency:  []recording.Bucket{{US: 100, N: 7}},
 		}}
 	}
-	sample := func(target string, percent float64) recording.Fact {
-		return recording.Fact{T: now, Sample: &recording.Sample{
+	sample := func(target string, percent float64) recording.Record {
+		return recording.Record{T: now, Sample: &recording.Sample{
 			Series: recording.DeliveredWeight, Labels: map[string]string{"route": "primary", "target": target}, Value: percent, AtNS: 900 * ms,
 		}}
 	}
-	if diff := cmp.Diff([]recording.Fact{sample("canary", 5), sample("stable", 95), traffic(0), traffic(1)}, r.facts); diff != "" {
+	if diff := cmp.Diff([]recording.Record{sample("canary", 5), sample("stable", 95), traffic(0), traffic(1)}, r.facts); diff != "" {
 		t.Error(diff)
 	}
 }
 
-func TestAResumedLogIsReadOn(t *testing.T) {
+func TestLoadLogCanBeResumed(t *testing.T) {
 	t.Parallel()
-	s := new(script).hello().bin(0).bin(1).bin(2).end(3)
+	s := new(outputBuilder).hello().bin(0).bin(1).bin(2).end(3)
 	whole := s.log(0)
 	for from := range s.lines {
 		for cut := range len(whole) {
 			if strings.Count(whole[:cut], "\n") < from {
 				continue // lines would be missing, which another test covers
 			}
-			r := newTapRig(1400)
+			r := newReaderRig(1400)
 			r.read(t, whole[:cut])
 			r.read(t, s.log(from))
 			if err := r.Close(); err != nil || len(r.facts) != 3 {
@@ -140,25 +140,25 @@ func TestAResumedLogIsReadOn(t *testing.T) {
 	}
 }
 
-func TestWhatAPodWritesBesideItsRecordIsKeptAsLog(t *testing.T) {
+func TestNonJSONLinesAreRecordedAsLogs(t *testing.T) {
 	t.Parallel()
-	r := newTapRig(1400)
-	s := new(script).hello()
+	r := newReaderRig(1400)
+	s := new(outputBuilder).hello()
 	r.read(t, "2026/11/29 ERROR: [xds]\r\n"+s.log(0)+"\n")
 	if len(r.facts) != 2 || *r.facts[0].Log != (recording.Log{Component: "traffic-grpc", Line: "2026/11/29 ERROR: [xds]"}) {
 		t.Errorf("%+v", r.facts)
 	}
 }
 
-func TestRecordsThatAreNotWholeAreRefused(t *testing.T) {
+func TestInvalidLoadOutputIsRejected(t *testing.T) {
 	t.Parallel()
-	bin := func(change func(*Bin)) string { return new(script).hello().bin(0, change).log(0) }
-	good := new(script).hello().bin(0).bin(1).end(2)
+	bin := func(change func(*Bin)) string { return new(outputBuilder).hello().bin(0, change).log(0) }
+	good := new(outputBuilder).hello().bin(0).bin(1).end(2)
 	for _, tt := range []struct{ name, text, want string }{
 		{"a line is missing", good.log(0)[:strings.Index(good.log(0), "\n")+1] + good.log(2), "line 2 follows line 0"},
 		{"the beginning is missing", good.log(1), "lines 0 to 0 are missing"},
-		{"a line comes twice", new(script).hello().bin(0).log(0) + new(script).hello().bin(0).log(1), "line 1 follows line 1"},
-		{"a bin is missing", new(script).hello().bin(1).log(0), "bin 1 follows bin -1"},
+		{"a line comes twice", new(outputBuilder).hello().bin(0).log(0) + new(outputBuilder).hello().bin(0).log(1), "line 1 follows line 1"},
+		{"a bin is missing", new(outputBuilder).hello().bin(1).log(0), "bin 1 follows bin -1"},
 		{"a hole between bins", bin(func(b *Bin) { b.FromNS += ms }), "begins 1ms after the last one ended"},
 		{"a bin without length", bin(func(b *Bin) { b.ToNS = b.FromNS }), "bin 0 lasts 0s"},
 		{"a request without an end", bin(func(b *Bin) { b.Due++ }), "11 requests were due, 7 were answered and 3 failed"},
@@ -169,13 +169,13 @@ func TestRecordsThatAreNotWholeAreRefused(t *testing.T) {
 		{"an answer without latency", bin(func(b *Bin) { b.Latency[0].N = 6 }), "7 requests were answered, 6 have a latency"},
 		{"a negative count", bin(func(b *Bin) { b.Failures[0].N = -3; b.Due = 4 }), "counts -3"},
 		{"sent before it was due", bin(func(b *Bin) { b.LateNS = -ms }), "sent 1ms before it was due"},
-		{"bins before hello", new(script).bin(0).log(0), "before the client said hello"},
-		{"hello twice", new(script).hello().hello().log(0), "hello twice"},
+		{"bins before hello", new(outputBuilder).bin(0).log(0), "before the client said hello"},
+		{"hello twice", new(outputBuilder).hello().hello().log(0), "hello twice"},
 		{"another client", strings.Replace(good.log(0), `"client":"grpc"`, `"client":"http"`, 1), `the client is "http", want "grpc"`},
-		{"other totals", new(script).hello().bin(0).end(2).log(0), "the client counts"},
-		{"more after the end", new(script).hello().bin(0).end(1).bin(1).log(0), "line 3 comes after the last one"},
-		{"weights without a stream", new(script).weights(900, nil).log(0), "without a stream"},
-		{"a stream that comes twice", new(script).stream(Stream{Up: true}).stream(Stream{Up: true}).log(0), "twice"},
+		{"other totals", new(outputBuilder).hello().bin(0).end(2).log(0), "the client counts"},
+		{"more after the end", new(outputBuilder).hello().bin(0).end(1).bin(1).log(0), "line 3 comes after the last one"},
+		{"weights without a stream", new(outputBuilder).weights(900, nil).log(0), "without a stream"},
+		{"a stream that comes twice", new(outputBuilder).stream(StreamEvent{Up: true}).stream(StreamEvent{Up: true}).log(0), "twice"},
 		{"an unknown field", `{"n":0,"hullo":{}}` + "\n", "unknown field"},
 		{"nothing", `{"n":0}` + "\n", "0 messages, want one"},
 		{"two values", `{"n":0,"end":{}} {}` + "\n", "more than one value"},
@@ -184,26 +184,26 @@ func TestRecordsThatAreNotWholeAreRefused(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			err := newTapRig(1400).Read(strings.NewReader(tt.text))
-			if !errors.Is(err, ErrNotWhole) || !strings.Contains(err.Error(), tt.want) {
+			err := newReaderRig(1400).Read(strings.NewReader(tt.text))
+			if !errors.Is(err, ErrInvalidOutput) || !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("error %v, want %q", err, tt.want)
 			}
 		})
 	}
 }
 
-func TestAClientThatStartedAgainIsRefused(t *testing.T) {
+func TestRestartedClientIsRejected(t *testing.T) {
 	t.Parallel()
-	r := newTapRig(1400)
-	s := new(script).hello().bin(0)
+	r := newReaderRig(1400)
+	s := new(outputBuilder).hello().bin(0)
 	r.read(t, s.log(0))
 	other := strings.Replace(s.log(0), `"pid":7`, `"pid":8`, 1)
-	if err := r.Read(strings.NewReader(other)); !errors.Is(err, ErrNotWhole) || !strings.Contains(err.Error(), "it was process 7, it is process 8") {
+	if err := r.Read(strings.NewReader(other)); !errors.Is(err, ErrInvalidOutput) || !strings.Contains(err.Error(), "it was process 7, it is process 8") {
 		t.Errorf("error %v", err)
 	}
 }
 
-func TestClocksThatDisagreeAreFound(t *testing.T) {
+func TestLoadClockSkewIsDetected(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name         string
@@ -220,8 +220,8 @@ func TestClocksThatDisagreeAreFound(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			r := newTapRig(tt.began)
-			s := new(script).hello().bin(0)
+			r := newReaderRig(tt.began)
+			s := new(outputBuilder).hello().bin(0)
 			lines := strings.SplitAfter(s.log(0), "\n")
 			// The clock moves between the lines.
 			err := r.Read(io.MultiReader(strings.NewReader(lines[0]), onRead(func() { r.nowMS = tt.nowMS }), strings.NewReader(lines[1])))
@@ -242,10 +242,10 @@ func (f onRead) Read([]byte) (int, error) {
 
 func TestGapsOfTheStreamAreLosslessOnlyIfNothingCanHaveBeenMissed(t *testing.T) {
 	t.Parallel()
-	planned, broke := Stream{AtNS: at(2000), Planned: true, Reason: "max_age"}, Stream{AtNS: at(2000), Reason: "EOF"}
+	planned, broke := StreamEvent{AtNS: at(2000), MaxAgeReached: true, Reason: "max_age"}, StreamEvent{AtNS: at(2000), Reason: "EOF"}
 	for _, tt := range []struct {
 		name     string
-		down     Stream
+		down     StreamEvent
 		backMS   int64
 		same     bool
 		lossless bool
@@ -258,9 +258,9 @@ func TestGapsOfTheStreamAreLosslessOnlyIfNothingCanHaveBeenMissed(t *testing.T) 
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			r := newTapRig(3500)
-			r.read(t, new(script).stream(Stream{AtNS: at(0), Up: true}).stream(tt.down).stream(Stream{AtNS: at(tt.backMS), Up: true, Same: tt.same}).log(0))
-			want := &recording.Gap{Resource: recording.Delivered, FromNS: 2000 * ms, ToNS: tt.backMS * ms, Lossless: tt.lossless, Reason: tt.reason}
+			r := newReaderRig(3500)
+			r.read(t, new(outputBuilder).stream(StreamEvent{AtNS: at(0), Up: true}).stream(tt.down).stream(StreamEvent{AtNS: at(tt.backMS), Up: true, SameWeights: tt.same}).log(0))
+			want := &recording.Gap{Resource: recording.DeliveredResource, FromNS: 2000 * ms, ToNS: tt.backMS * ms, Lossless: tt.lossless, Reason: tt.reason}
 			if len(r.facts) != 1 || cmp.Diff(want, r.facts[0].Gap) != "" {
 				t.Errorf("%+v", r.facts)
 			}
@@ -268,19 +268,19 @@ func TestGapsOfTheStreamAreLosslessOnlyIfNothingCanHaveBeenMissed(t *testing.T) 
 	}
 }
 
-func TestAStreamThatDoesNotComeBackIsAGapToTheEnd(t *testing.T) {
+func TestLostStreamLeavesAGapUntilTheEnd(t *testing.T) {
 	t.Parallel()
-	s := new(script).hello().stream(Stream{Up: true}).bin(0).stream(Stream{AtNS: at(1050), Reason: "EOF"})
-	r := newTapRig(1700)
+	s := new(outputBuilder).hello().stream(StreamEvent{Up: true}).bin(0).stream(StreamEvent{AtNS: at(1050), Reason: "EOF"})
+	r := newReaderRig(1700)
 	r.read(t, s.log(0))
-	if err := r.Close(); !errors.Is(err, ErrNotWhole) || !strings.Contains(err.Error(), "did not say that it ended") {
+	if err := r.Close(); !errors.Is(err, ErrInvalidOutput) || !strings.Contains(err.Error(), "did not say that it ended") {
 		t.Errorf("error %v", err)
 	}
 	last := r.facts[len(r.facts)-1].Gap
-	if want := (recording.Gap{Resource: recording.Delivered, FromNS: 1050 * ms, ToNS: 1700 * ms, Reason: "EOF; not back when the record ended"}); last == nil || *last != want {
+	if want := (recording.Gap{Resource: recording.DeliveredResource, FromNS: 1050 * ms, ToNS: 1700 * ms, Reason: "EOF; not back when the record ended"}); last == nil || *last != want {
 		t.Errorf("%+v", last)
 	}
-	r = newTapRig(1700)
+	r = newReaderRig(1700)
 	r.read(t, s.end(1).log(0))
 	if last := r.facts[len(r.facts)-1].Gap; last == nil || last.ToNS != 1100*ms || last.Lossless {
 		t.Errorf("%+v", last)
@@ -290,38 +290,38 @@ func TestAStreamThatDoesNotComeBackIsAGapToTheEnd(t *testing.T) {
 	}
 }
 
-func TestAReaderThatFailsIsNotABrokenRecord(t *testing.T) {
+func TestReadErrorIsNotInvalidOutput(t *testing.T) {
 	t.Parallel()
 	why := errors.New("connection lost")
-	if err := newTapRig(0).Read(iotest.ErrReader(why)); !errors.Is(err, why) || errors.Is(err, ErrNotWhole) {
+	if err := newReaderRig(0).Read(iotest.ErrReader(why)); !errors.Is(err, why) || errors.Is(err, ErrInvalidOutput) {
 		t.Errorf("error %v", err)
 	}
 }
 
 // FuzzOutputReader checks that any input yields only consistent records.
-func FuzzTap(f *testing.F) {
-	s := new(script).stream(Stream{AtNS: at(0), Up: true}).weights(900, map[string]float64{"stable": 95}).hello().bin(0).
-		stream(Stream{AtNS: at(1100)}).stream(Stream{AtNS: at(1150), Up: true}).bin(1).end(2)
+func FuzzOutputReader(f *testing.F) {
+	s := new(outputBuilder).stream(StreamEvent{AtNS: at(0), Up: true}).weights(900, map[string]float64{"stable": 95}).hello().bin(0).
+		stream(StreamEvent{AtNS: at(1100)}).stream(StreamEvent{AtNS: at(1150), Up: true}).bin(1).end(2)
 	f.Add(s.log(0), s.log(3))
-	f.Add(life().log(0), life().log(2))
+	f.Add(fullLifecycle().log(0), fullLifecycle().log(2))
 	f.Add("x\n{\n", "{}\n")
 	f.Add(`{"n":0,"hello":{"client":"grpc","startNS":9223372036854775807}}`+"\n", `{"n":1,"bin":{"toNS":-9223372036854775808}}`+"\n")
 	f.Fuzz(func(t *testing.T, first, second string) {
-		r := newTapRig(1400)
+		r := newReaderRig(1400)
 		for _, text := range []string{first, second} {
-			if err := r.Read(strings.NewReader(text)); err != nil && !errors.Is(err, ErrNotWhole) {
+			if err := r.Read(strings.NewReader(text)); err != nil && !errors.Is(err, ErrInvalidOutput) {
 				t.Errorf("error %v of another kind", err)
 			}
 		}
 		_ = r.Close()
-		if err := errors.Join(whole(r.facts), wholeFleet(r.facts)); err != nil {
+		if err := errors.Join(checkTrafficRecords(r.facts), checkConnectionRecords(r.facts)); err != nil {
 			t.Error(err)
 		}
 	})
 }
 
 // checkTrafficRecords checks that bins are contiguous and their counts add up.
-func whole(facts []recording.Fact) error {
+func checkTrafficRecords(facts []recording.Record) error {
 	var last *recording.Traffic
 	for _, f := range facts {
 		b := f.Traffic

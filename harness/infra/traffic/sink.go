@@ -11,11 +11,11 @@ type Sink struct {
 	out    *Encoder
 	failed func(error)
 
-	mu    sync.Mutex
-	lines []Line
-	wake  chan struct{} // signals new lines or Close
-	over  bool
-	done  chan struct{}
+	mu     sync.Mutex
+	lines  []Line
+	wake   chan struct{} // signals new lines or Close
+	closed bool
+	done   chan struct{}
 }
 
 // NewSink returns a Sink that writes to out. It calls failed at most once, on the first write
@@ -44,7 +44,7 @@ func (s *Sink) signal() {
 // Close waits until all queued lines are written.
 func (s *Sink) Close() {
 	s.mu.Lock()
-	s.over = true
+	s.closed = true
 	s.mu.Unlock()
 	s.signal()
 	<-s.done
@@ -55,7 +55,7 @@ func (s *Sink) run() {
 	broken := false
 	for range s.wake {
 		s.mu.Lock()
-		lines, over := s.lines, s.over
+		lines, over := s.lines, s.closed
 		s.lines = nil
 		s.mu.Unlock()
 		for _, l := range lines {

@@ -19,14 +19,14 @@ import (
 // one of the pointers is set. All instants are nanoseconds since the Unix epoch.
 type Line struct {
 	// N numbers the lines consecutively from 0.
-	N       int64    `json:"n"`
-	Hello   *Hello   `json:"hello,omitempty"`
-	Bin     *Bin     `json:"bin,omitempty"`
-	Weights *Weights `json:"weights,omitempty"`
-	Stream  *Stream  `json:"stream,omitempty"`
+	N       int64        `json:"n"`
+	Hello   *Hello       `json:"hello,omitempty"`
+	Bin     *Bin         `json:"bin,omitempty"`
+	Weights *Weights     `json:"weights,omitempty"`
+	Stream  *StreamEvent `json:"stream,omitempty"`
 	// Connections is written by proxy fleets, as Bin is by load clients.
-	Connections *Connections `json:"connections,omitempty"`
-	End         *End         `json:"end,omitempty"`
+	Connections *ConnectionBatch `json:"connections,omitempty"`
+	End         *Summary         `json:"end,omitempty"`
 }
 
 // Hello is written once, when the client has its routes and connections and starts its schedule.
@@ -37,14 +37,14 @@ type Hello struct {
 	PID    int    `json:"pid"`
 	// StartNS is when the first request is scheduled or the first proxy starts. The first interval
 	// begins here.
-	StartNS  int64    `json:"startNS"`
-	Settings Settings `json:"settings,omitzero"`
+	StartNS  int64        `json:"startNS"`
+	Settings LoadSettings `json:"settings,omitzero"`
 	// Fleet is set if the client is a fleet of proxies, which send no requests.
 	Fleet FleetSettings `json:"fleet,omitzero"`
 }
 
 // LoadSettings is the configuration of a load client.
-type Settings struct {
+type LoadSettings struct {
 	// Transport is "grpc" or "http".
 	Transport string `json:"transport"`
 	// Target is a host and port, or a URL.
@@ -64,14 +64,14 @@ type Settings struct {
 // Bin counts the requests scheduled in [FromNS, ToNS). It is written after all of them have
 // finished and after the previous bin. The fields match those of recording.Traffic.
 type Bin struct {
-	Seq      int64               `json:"seq"`
-	FromNS   int64               `json:"fromNS"`
-	ToNS     int64               `json:"toNS"`
-	Due      int64               `json:"due"`
-	Answers  []recording.Answer  `json:"answers,omitempty"`
-	Failures []recording.Failure `json:"failures,omitempty"`
-	LateNS   int64               `json:"lateNS,omitempty"`
-	Latency  []recording.Bucket  `json:"latency,omitempty"`
+	Seq      int64                    `json:"seq"`
+	FromNS   int64                    `json:"fromNS"`
+	ToNS     int64                    `json:"toNS"`
+	Due      int64                    `json:"due"`
+	Answers  []recording.PodResponses `json:"answers,omitempty"`
+	Failures []recording.Failure      `json:"failures,omitempty"`
+	LateNS   int64                    `json:"lateNS,omitempty"`
+	Latency  []recording.Bucket       `json:"latency,omitempty"`
 }
 
 // Counts returns the number of successful and failed requests.
@@ -94,20 +94,20 @@ type Weights struct {
 }
 
 // StreamEvent reports that the xDS stream from istiod connected or disconnected.
-type Stream struct {
+type StreamEvent struct {
 	AtNS int64 `json:"atNS"`
 	// Up is true if the stream's first response arrived, and false if the stream ended.
 	Up bool `json:"up"`
 	// SameWeights is true if that response had the same weights as the previous stream.
-	Same bool `json:"same,omitempty"`
+	SameWeights bool `json:"same,omitempty"`
 	// MaxAgeReached is true if istiod closed the connection because of its maximum age.
-	Planned bool `json:"planned,omitempty"`
+	MaxAgeReached bool `json:"planned,omitempty"`
 	// Reason is the error that ended the stream.
 	Reason string `json:"reason,omitempty"`
 }
 
 // Summary is a client's last line. It holds the totals of all requests or connection events.
-type End struct {
+type Summary struct {
 	AtNS     int64       `json:"atNS"`
 	Bins     int64       `json:"bins"`
 	Due      int64       `json:"due"`

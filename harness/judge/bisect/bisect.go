@@ -5,23 +5,23 @@ package bisect
 import "fmt"
 
 // Outcome is the result of trying one version.
-type Answer string
+type Outcome string
 
 const (
-	Same    Answer = "the same"
-	Differs Answer = "differs"
+	Same    Outcome = "the same"
+	Differs Outcome = "differs"
 	// Skip means that the trial was inconclusive, so the version is left out.
-	Skip Answer = "not told"
+	Skip Outcome = "not told"
 )
 
 // Result holds the version indexes that a search ended with. LastSame is the last version known to
 // behave like the oldest, and FirstDifferent is the first known to differ. Skipped lists the
 // inconclusive versions between them, any of which may be the real first. Untried lists the
 // versions before LastSame that were not tried; an intermittent difference may start there.
-type Found struct {
-	Same, Differs int
-	Between       []int
-	Untried       []int
+type Result struct {
+	LastSame, FirstDifferent int
+	Skipped                  []int
+	Untried                  []int
 }
 
 // Search bisects n versions, where the first is the reference and the last is known to differ. It
@@ -29,33 +29,33 @@ type Found struct {
 //
 // Search assumes that all versions differ from some point on. Otherwise it finds a version that
 // differs from its predecessor, which may not be the first such version.
-func Search(n int, trial func(i int) (Answer, error)) (Found, error) {
+func Search(n int, trial func(i int) (Outcome, error)) (Result, error) {
 	if n < 2 {
-		return Found{}, fmt.Errorf("%d versions have nothing between them, expected 2 at least", n)
+		return Result{}, fmt.Errorf("%d versions have nothing between them, expected 2 at least", n)
 	}
-	out := Found{Same: 0, Differs: n - 1}
+	out := Result{LastSame: 0, FirstDifferent: n - 1}
 	tried := make([]bool, n)
 	for {
 		i, ok := next(out, tried)
 		if !ok {
 			break
 		}
-		answer, err := trial(i)
+		outcome, err := trial(i)
 		if err != nil {
 			return out, err
 		}
 		tried[i] = true
-		switch answer {
+		switch outcome {
 		case Same:
-			out.Same = i
+			out.LastSame = i
 		case Differs:
-			out.Differs = i
+			out.FirstDifferent = i
 		}
 	}
-	for i := out.Same + 1; i < out.Differs; i++ {
-		out.Between = append(out.Between, i)
+	for i := out.LastSame + 1; i < out.FirstDifferent; i++ {
+		out.Skipped = append(out.Skipped, i)
 	}
-	for i := 1; i < out.Same; i++ {
+	for i := 1; i < out.LastSame; i++ {
 		if !tried[i] {
 			out.Untried = append(out.Untried, i)
 		}
@@ -65,31 +65,31 @@ func Search(n int, trial func(i int) (Answer, error)) (Found, error) {
 
 // SearchLinear tries the versions in order. It suits cheap trials and finds the first difference
 // even if later versions revert it.
-func InOrder(n int, trial func(i int) (Answer, error)) (Found, error) {
-	out := Found{Differs: n - 1}
+func SearchLinear(n int, trial func(i int) (Outcome, error)) (Result, error) {
+	out := Result{FirstDifferent: n - 1}
 	for i := 1; i < n-1; i++ {
-		answer, err := trial(i)
+		outcome, err := trial(i)
 		switch {
 		case err != nil:
 			return out, err
-		case answer == Differs:
-			out.Differs = i
+		case outcome == Differs:
+			out.FirstDifferent = i
 			return out, nil
-		case answer == Same:
-			out.Same, out.Between = i, nil
+		case outcome == Same:
+			out.LastSame, out.Skipped = i, nil
 		default:
-			out.Between = append(out.Between, i)
+			out.Skipped = append(out.Skipped, i)
 		}
 	}
 	return out, nil
 }
 
 // next returns the untried version closest to the middle.
-func next(f Found, tried []bool) (int, bool) {
-	middle := (f.Same + f.Differs) / 2
-	for away := 0; away < f.Differs-f.Same; away++ {
-		for _, i := range []int{middle - away, middle + away} {
-			if f.Same < i && i < f.Differs && !tried[i] {
+func next(f Result, tried []bool) (int, bool) {
+	middle := (f.LastSame + f.FirstDifferent) / 2
+	for offset := 0; offset < f.FirstDifferent-f.LastSame; offset++ {
+		for _, i := range []int{middle - offset, middle + offset} {
+			if f.LastSame < i && i < f.FirstDifferent && !tried[i] {
 				return i, true
 			}
 		}

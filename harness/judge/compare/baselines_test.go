@@ -19,19 +19,19 @@ import (
 const baselines = "../../../results/baselines/"
 
 // recorded judges the recordings in the directories that match pattern.
-func recorded(t testing.TB, pattern string) []compare.Run {
+func recorded(t testing.TB, pattern string) []compare.JudgedRun {
 	t.Helper()
 	dirs, err := filepath.Glob(pattern)
 	if err != nil || len(dirs) == 0 {
 		t.Fatalf("no recordings %s: %v", pattern, err)
 	}
-	var out []compare.Run
+	var out []compare.JudgedRun
 	for _, dir := range dirs {
-		run, err := engine.Judge(engine.RunDir(dir), engine.Prediction)
+		run, err := engine.Judge(engine.RunDir(dir), engine.PredictFromHeader)
 		if err != nil {
 			t.Fatal(err)
 		}
-		ready, err := engine.Comparable(run)
+		ready, err := engine.ToComparable(run)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -43,13 +43,13 @@ func recorded(t testing.TB, pattern string) []compare.Run {
 // According to the Argo Rollouts sources, all releases behave the same with Service routing. With
 // subset routing, v1.8.2 and v1.9 or later wait for all of their first pods
 // (rollout/trafficrouting/istio/istio.go:323 at v1.8.2, :356 at v1.9.2, removed at v1.8.3).
-func TestReleasesDifferAsTheirSourcesSay(t *testing.T) {
+func TestReleasesDifferAsPredicted(t *testing.T) {
 	t.Parallel()
 	const later = "claim exposure: 100, first at 2 available | 100, first at 1 available (model, known)"
 	one, two := []string{"v1.7.2", "v1.8.3"}, []string{"v1.8.2", "v1.9.2", "v1.10.1"}
 	releases := slices.Concat(one, two)
 	for _, routing := range []string{"services", "subsets"} {
-		runs := map[string][]compare.Run{}
+		runs := map[string][]compare.JudgedRun{}
 		for _, v := range releases {
 			runs[v] = recorded(t, fmt.Sprintf(baselines+"rollback-versions/rollback-window-argo-rollouts-%s-routing-%s-1", v, routing))
 		}
@@ -97,7 +97,7 @@ func TestHalvesOfOneVersionDoNotDiffer(t *testing.T) {
 				t.Fatalf("%d runs", len(runs))
 			}
 			for mask := 1; mask < 1<<len(runs)-1; mask++ {
-				var a, b []compare.Run
+				var a, b []compare.JudgedRun
 				for i, r := range runs {
 					if mask>>i&1 == 1 {
 						a = append(a, r)
@@ -179,7 +179,7 @@ func repeated(t *testing.T) map[string][]string {
 // BenchmarkSides compares two campaigns of 60 recordings each. Judging them is not timed.
 func BenchmarkSides(b *testing.B) {
 	one := recorded(b, baselines+"rollback-versions/rollback-window-argo-rollouts-v1.8.2-routing-*")
-	var old, new []compare.Run
+	var old, new []compare.JudgedRun
 	for i := range 60 {
 		r := one[i/5%2]
 		r.Params = fmt.Appendf(nil, `{"cell":%d}`, i/5) // twelve cells, five repetitions

@@ -12,17 +12,17 @@ import (
 )
 
 // cellRuns holds the repetitions of one cell.
-type cells struct {
+type cellRuns struct {
 	key  string
-	name Name
-	runs []Run
+	name CellID
+	runs []JudgedRun
 }
 
 // groupSides groups each side's runs by cell. If both sides have a cell in several versions, as in
 // a campaign over releases, cells are paired by their full names, including versions.
-func groups(nameA string, a []Run, nameB string, b []Run) (before, after []cells, err error) {
-	before, errA := group(nameA, a, Unversioned)
-	after, errB := group(nameB, b, Unversioned)
+func groupSides(nameA string, a []JudgedRun, nameB string, b []JudgedRun) (before, after []cellRuns, err error) {
+	before, errA := group(nameA, a, UnversionedName)
+	after, errB := group(nameB, b, UnversionedName)
 	if errA == nil || errB == nil {
 		return before, after, cmp.Or(errA, errB)
 	}
@@ -34,17 +34,17 @@ func groups(nameA string, a []Run, nameB string, b []Run) (before, after []cells
 
 // group collects the repetitions of each cell, in order of appearance. Cells are identified by
 // scenario, provider and parameters, and by version if the name includes it.
-func group(side string, runs []Run, named func(recording.Header) string) ([]cells, error) {
-	var out []cells
+func group(side string, runs []JudgedRun, named func(recording.Header) string) ([]cellRuns, error) {
+	var out []cellRuns
 	for _, r := range runs {
 		name := nameOf(r)
 		key := strings.Join([]string{name.Scenario, name.Provider, string(name.Params)}, "\x00")
-		if name.Cell = named(r.Header); name.Cell != Unversioned(r.Header) {
+		if name.Cell = named(r.Header); name.Cell != UnversionedName(r.Header) {
 			key += "\x00" + name.Cell
 		}
 		g := find(out, key)
 		if g == nil {
-			out = append(out, cells{key: key, name: name})
+			out = append(out, cellRuns{key: key, name: name})
 			g = &out[len(out)-1]
 		}
 		if len(g.runs) > 0 && versions(g.runs[0].Header) != versions(r.Header) {
@@ -56,25 +56,25 @@ func group(side string, runs []Run, named func(recording.Header) string) ([]cell
 	return out, nil
 }
 
-func find(all []cells, key string) *cells {
-	i := slices.IndexFunc(all, func(c cells) bool { return c.key == key })
+func find(all []cellRuns, key string) *cellRuns {
+	i := slices.IndexFunc(all, func(c cellRuns) bool { return c.key == key })
 	if i < 0 {
 		return nil
 	}
 	return &all[i]
 }
 
-func nameOf(r Run) Name {
+func nameOf(r JudgedRun) CellID {
 	params := r.Params
 	if len(params) == 0 {
 		params = r.Header.Params
 	}
-	return Name{Scenario: r.Header.Scenario, Cell: Unversioned(r.Header), Provider: r.Header.Cluster.Provider, Params: bytes.TrimSpace(params)}
+	return CellID{Scenario: r.Header.Scenario, Cell: UnversionedName(r.Header), Provider: r.Header.Cluster.Provider, Params: bytes.TrimSpace(params)}
 }
 
 // UnversionedName returns the name of a run's cell without component versions:
 // "rollback-window[routing=subsets]".
-func Unversioned(h recording.Header) string {
+func UnversionedName(h recording.Header) string {
 	name, list, ok := strings.Cut(strings.TrimSuffix(h.Cell, "]"), "[")
 	if !ok {
 		return h.Cell
@@ -107,11 +107,11 @@ func versionsOf(h recording.Header) []string {
 	return out
 }
 
-func (c cells) valid() []Run {
-	return slices.DeleteFunc(slices.Clone(c.runs), func(r Run) bool { return r.Verdict.Outcome == judge.Invalid || r.Set == nil })
+func (c cellRuns) valid() []JudgedRun {
+	return slices.DeleteFunc(slices.Clone(c.runs), func(r JudgedRun) bool { return r.Verdict.Outcome == judge.Invalid || r.Set == nil })
 }
 
-func (c cells) side() Side {
+func (c cellRuns) side() Side {
 	out := Side{Runs: len(c.valid()), Outcomes: map[judge.Outcome]int{}, Versions: versionsOf(c.runs[0].Header), Model: c.runs[0].Verdict.Model}
 	for _, r := range c.runs {
 		out.Outcomes[r.Verdict.Outcome]++
@@ -123,7 +123,7 @@ func (c cells) side() Side {
 
 // missing explains why a side has no valid run, using the first reason that its runs give. It
 // returns nil if there is a valid run.
-func (c cells) missing(side string, valid []Run) []string {
+func (c cellRuns) missing(side string, valid []JudgedRun) []string {
 	if len(valid) > 0 {
 		return nil
 	}

@@ -13,27 +13,27 @@ import (
 )
 
 // claims compares the predicted value, observed value and status of each claim.
-func (c *comparing) claims() {
+func (c *pairComparer) claims() {
 	for _, id := range claimIDs(c.a, c.b) {
 		a, b := claimsOf(c.a, id), claimsOf(c.b, id)
-		d := Difference{Kind: Claim, Of: id, A: sawClaim(a), B: sawClaim(b), about: append(subjects(c.a, id), subjects(c.b, id)...), p: 1}
+		d := Difference{Kind: Claim, Of: id, A: claimSummary(a), B: claimSummary(b), series: append(checkedSeries(c.a, id), checkedSeries(c.b, id)...), p: 1}
 		d.Sentence = append(slices.Clone(a), b...)[0].Sentence
-		c.unsure(Claim, id, claimStatuses(a), claimStatuses(b))
+		c.noteUnreliable(Claim, id, claimStatuses(a), claimStatuses(b))
 		switch {
 		case d.A.Predicted != d.B.Predicted:
-			d.Basis, d.Known = OnModel, all(claimStatuses(a), judge.Held) && all(claimStatuses(b), judge.Held)
+			d.Basis, d.Known = BasisModel, all(claimStatuses(a), judge.Held) && all(claimStatuses(b), judge.Held)
 			c.add(d)
 		case opposed(claimStatuses(a), claimStatuses(b)):
-			d.Basis = OnModel
+			d.Basis = BasisModel
 			c.add(d)
-		case exact(a) && exact(b): // both sides match the same prediction
+		case matchesExactly(a) && matchesExactly(b): // both sides match the same prediction
 		default:
-			c.measured(d, observations(a), observations(b))
+			c.compareTexts(d, observations(a), observations(b))
 		}
 	}
 }
 
-func claimIDs(a, b []Run) []string {
+func claimIDs(a, b []JudgedRun) []string {
 	var out []string
 	for _, r := range slices.Concat(a, b) {
 		for _, claim := range r.Verdict.Claims {
@@ -46,7 +46,7 @@ func claimIDs(a, b []Run) []string {
 }
 
 // claimsOf returns the results of a claim from the runs that have it.
-func claimsOf(runs []Run, id string) []judge.ClaimResult {
+func claimsOf(runs []JudgedRun, id string) []judge.ClaimResult {
 	var out []judge.ClaimResult
 	for _, r := range runs {
 		for _, claim := range r.Verdict.Claims {
@@ -59,10 +59,10 @@ func claimsOf(runs []Run, id string) []judge.ClaimResult {
 }
 
 // checkedSeries returns the series that a claim makes assertions about.
-func subjects(runs []Run, id string) []string {
+func checkedSeries(runs []JudgedRun, id string) []string {
 	for _, claim := range runs[0].Prediction.Claims {
 		if claim.ID == id {
-			return judge.Subjects(claim.Check)
+			return judge.CheckedSeries(claim.Check)
 		}
 	}
 	return nil
@@ -71,19 +71,19 @@ func subjects(runs []Run, id string) []string {
 // notClaimed is shown for a claim that one side's model does not make.
 const notClaimed = "(not claimed)"
 
-func sawClaim(rs []judge.ClaimResult) Saw {
+func claimSummary(rs []judge.ClaimResult) SideResult {
 	if len(rs) == 0 {
-		return Saw{Observed: notClaimed, Predicted: notClaimed}
+		return SideResult{Observed: notClaimed, Predicted: notClaimed}
 	}
 	var predicted, observed []string
 	for _, r := range rs {
 		predicted, observed = append(predicted, r.Predicted), append(observed, r.Observed)
 	}
-	return Saw{Observed: several(observed), Predicted: several(predicted), Result: results(claimStatuses(rs))}
+	return SideResult{Observed: joinDistinct(observed), Predicted: joinDistinct(predicted), Result: formatStatuses(claimStatuses(rs))}
 }
 
 // joinDistinct joins up to three distinct values with "or" and counts the rest.
-func several(values []string) string {
+func joinDistinct(values []string) string {
 	var out []string
 	for _, v := range values {
 		if !slices.Contains(out, v) {
@@ -106,7 +106,7 @@ func claimStatuses(rs []judge.ClaimResult) []judge.Status {
 }
 
 // formatStatuses summarizes statuses: "held", or "held in 2 of 3, broken in 1".
-func results(statuses []judge.Status) string {
+func formatStatuses(statuses []judge.Status) string {
 	if len(statuses) > 0 && all(statuses, statuses[0]) {
 		return string(statuses[0])
 	}
@@ -140,21 +140,21 @@ func opposed(a, b []judge.Status) bool {
 }
 
 // noteUnreliable records a result that is inconclusive or differs between repetitions.
-func (c *comparing) unsure(kind Kind, id string, a, b []judge.Status) {
-	var held *[2]Share
+func (c *pairComparer) noteUnreliable(kind Kind, id string, a, b []judge.Status) {
+	var held *[2]Fraction
 	if count(a, judge.Inconclusive)+count(b, judge.Inconclusive) == 0 {
-		held = &[2]Share{{count(a, judge.Held), len(a)}, {count(b, judge.Held), len(b)}}
+		held = &[2]Fraction{{count(a, judge.Held), len(a)}, {count(b, judge.Held), len(b)}}
 	}
 	for i, statuses := range [][]judge.Status{a, b} {
 		if len(statuses) > 0 && !all(statuses, judge.Held) && !all(statuses, judge.Broken) {
-			c.Varies = append(c.Varies, Varied{Side: []string{"A", "B"}[i], Kind: kind, Of: id, What: results(statuses), Unsure: true, Held: held})
+			c.Varies = append(c.Varies, Variation{Side: []string{"A", "B"}[i], Kind: kind, Of: id, What: formatStatuses(statuses), Unreliable: true, Held: held})
 		}
 	}
 }
 
 // matchesExactly reports whether every run observed exactly the predicted value, which leaves no
 // random variation to compare. "exactly 2 pods" matches "2 pods".
-func exact(rs []judge.ClaimResult) bool {
+func matchesExactly(rs []judge.ClaimResult) bool {
 	plain := strings.NewReplacer("exactly ", "")
 	return len(rs) > 0 && !slices.ContainsFunc(rs, func(r judge.ClaimResult) bool {
 		return r.Status != judge.Held || plain.Replace(r.Predicted) != plain.Replace(r.Observed)
@@ -179,7 +179,7 @@ var numeral = regexp.MustCompile(`\d+(?:\.\d+)?`)
 // in one number are compared numerically, and texts that differ in wording are compared as strings.
 // Texts that differ in several numbers, such as a share and its interval, are not compared; the
 // claim's status covers them.
-func (c *comparing) measured(d Difference, a, b []string) {
+func (c *pairComparer) compareTexts(d Difference, a, b []string) {
 	pooled := slices.Concat(a, b)
 	if len(a) == 0 || len(b) == 0 || same(pooled) {
 		return
@@ -189,10 +189,10 @@ func (c *comparing) measured(d Difference, a, b []string) {
 		shape[i] = numeral.ReplaceAllString(text, "#")
 	}
 	if !same(shape) {
-		c.words(d, a, b)
+		c.compareWords(d, a, b)
 		return
 	}
-	at, ok := oneNumber(pooled)
+	at, ok := onlyDifferingNumber(pooled)
 	if !ok {
 		return
 	}
@@ -200,27 +200,27 @@ func (c *comparing) measured(d Difference, a, b []string) {
 	if strings.Contains(shape[0], "# s") {
 		unit = seconds
 	}
-	c.numbers(d, pick(a, at), pick(b, at), unit)
+	c.compareNumbers(d, pick(a, at), pick(b, at), unit)
 }
 
 // compareWords compares texts as strings. They are a difference only if each side is consistent;
 // otherwise they are recorded as a variation.
-func (c *comparing) words(d Difference, a, b []string) {
-	if d.parted = same(a) && same(b); d.parted {
-		d.p = stats.Least(len(a), len(b))
+func (c *pairComparer) compareWords(d Difference, a, b []string) {
+	if d.separated = same(a) && same(b); d.separated {
+		d.p = stats.MinPValue(len(a), len(b))
 	} else {
-		c.vary(d.Kind, d.Of, a, b)
+		c.noteVariation(d.Kind, d.Of, a, b)
 	}
 	c.add(d)
 }
 
 // noteVariation records texts that differ between the runs of one side.
-func (c *comparing) vary(kind Kind, of string, a, b []string) {
+func (c *pairComparer) noteVariation(kind Kind, of string, a, b []string) {
 	if !same(a) {
-		c.Varies = append(c.Varies, Varied{Side: "A", Kind: kind, Of: of, What: several(a)})
+		c.Varies = append(c.Varies, Variation{Side: "A", Kind: kind, Of: of, What: joinDistinct(a)})
 	}
 	if !same(b) {
-		c.Varies = append(c.Varies, Varied{Side: "B", Kind: kind, Of: of, What: several(b)})
+		c.Varies = append(c.Varies, Variation{Side: "B", Kind: kind, Of: of, What: joinDistinct(b)})
 	}
 }
 
@@ -230,7 +230,7 @@ func same(values []string) bool {
 
 // onlyDifferingNumber returns the index of the number that differs between the texts, if exactly
 // one does.
-func oneNumber(texts []string) (at int, ok bool) {
+func onlyDifferingNumber(texts []string) (at int, ok bool) {
 	first, found := numeral.FindAllString(texts[0], -1), 0
 	for i := range first {
 		if slices.ContainsFunc(texts, func(text string) bool { return numeral.FindAllString(text, -1)[i] != first[i] }) {
@@ -254,59 +254,59 @@ const seconds = "s"
 
 // timeResolution is the precision of Reckon's watches, timers and scripts, in seconds. Smaller
 // shifts are ignored.
-const grain = 0.05
+const timeResolution = 0.05
 
 // compareNumbers compares measurements with a rank test.
-func (c *comparing) numbers(d Difference, a, b []float64, unit string) {
-	shift := stats.Between(a, b, stats.Alpha)
-	if len(a) == 0 || len(b) == 0 || slices.Equal(a, b) || unit == seconds && shift.Median > -grain && shift.Median < grain {
+func (c *pairComparer) compareNumbers(d Difference, a, b []float64, unit string) {
+	shift := stats.EstimateShift(a, b, stats.Alpha)
+	if len(a) == 0 || len(b) == 0 || slices.Equal(a, b) || unit == seconds && shift.Median > -timeResolution && shift.Median < timeResolution {
 		return
 	}
 	d.Shift, d.Unit, d.p = &shift, unit, shift.P
-	d.parted = slices.Max(a) < slices.Min(b) || slices.Max(b) < slices.Min(a)
+	d.separated = slices.Max(a) < slices.Min(b) || slices.Max(b) < slices.Min(a)
 	c.add(d)
 }
 
 // guards compares each guard's worst value and its time above the limit.
-func (c *comparing) guards() {
+func (c *pairComparer) guards() {
 	for _, id := range guardIDs(c.a, c.b) {
 		a, b := guardsOf(c.a, id), guardsOf(c.b, id)
-		c.unsure(Guard, id, guardStatuses(a), guardStatuses(b))
+		c.noteUnreliable(Guard, id, guardStatuses(a), guardStatuses(b))
 		if len(a) == 0 || len(b) == 0 {
-			c.add(Difference{Kind: Guard, Of: id, A: sawGuard(a), B: sawGuard(b), Sentence: append(slices.Clone(a), b...)[0].Sentence, Basis: OnModel})
+			c.add(Difference{Kind: Guard, Of: id, A: guardSummary(a), B: guardSummary(b), Sentence: append(slices.Clone(a), b...)[0].Sentence, Basis: BasisModel})
 			continue
 		}
 		c.guard(id, a, b)
 		of := Difference{Kind: Duration, Of: "above the limit of " + id, p: 1}
 		above, over := aboveOf(a), aboveOf(b)
-		of.A, of.B = Saw{Observed: spread(above, seconds)}, Saw{Observed: spread(over, seconds)}
-		c.numbers(of, above, over, seconds)
+		of.A, of.B = SideResult{Observed: formatRange(above, seconds)}, SideResult{Observed: formatRange(over, seconds)}
+		c.compareNumbers(of, above, over, seconds)
 	}
 }
 
-func (c *comparing) guard(id string, a, b []judge.GuardResult) {
-	d := Difference{Kind: Guard, Of: id, Sentence: a[0].Sentence, A: sawGuard(a), B: sawGuard(b), about: []string{a[0].Series}, p: 1}
+func (c *pairComparer) guard(id string, a, b []judge.GuardResult) {
+	d := Difference{Kind: Guard, Of: id, Sentence: a[0].Sentence, A: guardSummary(a), B: guardSummary(b), series: []string{a[0].Series}, p: 1}
 	worst, then := worstOf(a), worstOf(b)
 	if len(worst) == 0 || len(then) == 0 {
 		return
 	}
-	shift := stats.Between(worst, then, stats.Alpha)
+	shift := stats.EstimateShift(worst, then, stats.Alpha)
 	d.Worse = shift.Median > 0 || all(guardStatuses(a), judge.Held) && all(guardStatuses(b), judge.Broken)
 	d.Better = !d.Worse && shift.Median < 0
 	switch {
 	case d.A.Predicted != d.B.Predicted:
-		d.Basis, d.Known = OnModel, foreseen(a) && foreseen(b)
+		d.Basis, d.Known = BasisModel, withinPrediction(a) && withinPrediction(b)
 		c.add(d)
 	case opposed(guardStatuses(a), guardStatuses(b)):
-		d.Basis = OnModel
+		d.Basis = BasisModel
 		c.add(d)
-	case foretold(a) && foretold(b): // both sides match the same prediction
+	case worstAsPredicted(a) && worstAsPredicted(b): // both sides match the same prediction
 	default:
-		c.numbers(d, worst, then, a[0].Unit)
+		c.compareNumbers(d, worst, then, a[0].Unit)
 	}
 }
 
-func guardIDs(a, b []Run) []string {
+func guardIDs(a, b []JudgedRun) []string {
 	var out []string
 	for _, r := range slices.Concat(a, b) {
 		for _, g := range r.Verdict.Guards {
@@ -318,7 +318,7 @@ func guardIDs(a, b []Run) []string {
 	return out
 }
 
-func guardsOf(runs []Run, id string) []judge.GuardResult {
+func guardsOf(runs []JudgedRun, id string) []judge.GuardResult {
 	var out []judge.GuardResult
 	for _, r := range runs {
 		for _, g := range r.Verdict.Guards {
@@ -338,11 +338,11 @@ func guardStatuses(rs []judge.GuardResult) []judge.Status {
 	return out
 }
 
-func sawGuard(rs []judge.GuardResult) Saw {
+func guardSummary(rs []judge.GuardResult) SideResult {
 	if len(rs) == 0 {
-		return Saw{Observed: notClaimed, Predicted: notClaimed}
+		return SideResult{Observed: notClaimed, Predicted: notClaimed}
 	}
-	out := Saw{Observed: "worst " + spread(worstOf(rs), ""), Result: results(guardStatuses(rs))}
+	out := SideResult{Observed: "worst " + formatRange(worstOf(rs), ""), Result: formatStatuses(guardStatuses(rs))}
 	if rs[0].Expected != nil {
 		out.Predicted = "worst " + number(*rs[0].Expected)
 	}
@@ -370,7 +370,7 @@ func aboveOf(rs []judge.GuardResult) []float64 {
 
 // worstAsPredicted reports whether every run's worst value equals the predicted one. It compares
 // formatted values, because ratios have rounding errors.
-func foretold(rs []judge.GuardResult) bool {
+func worstAsPredicted(rs []judge.GuardResult) bool {
 	return !slices.ContainsFunc(rs, func(r judge.GuardResult) bool {
 		return r.Expected == nil || r.Worst == nil || number(*r.Expected) != number(*r.Worst)
 	})
@@ -378,7 +378,7 @@ func foretold(rs []judge.GuardResult) bool {
 
 // withinPrediction reports whether every run broke or kept the limit as predicted and was no worse
 // than predicted. With real pods, the observed load is usually slightly lower.
-func foreseen(rs []judge.GuardResult) bool {
+func withinPrediction(rs []judge.GuardResult) bool {
 	return !slices.ContainsFunc(rs, func(r judge.GuardResult) bool {
 		if r.Expected == nil || r.Worst == nil || r.Status == judge.Inconclusive {
 			return true
@@ -390,7 +390,7 @@ func foreseen(rs []judge.GuardResult) bool {
 func number(v float64) string { return series.Number(v).String() }
 
 // formatRange formats measurements: "2.1 s", or "1.9 to 2.4 s (median 2.1 s)".
-func spread(values []float64, unit string) string {
+func formatRange(values []float64, unit string) string {
 	if len(values) == 0 {
 		return "nothing"
 	}

@@ -26,7 +26,7 @@ import (
 const Format = "reckon/compare/v1"
 
 // JudgedRun is one recording with its prediction, series and verdict.
-type Run struct {
+type JudgedRun struct {
 	Header     recording.Header
 	Verdict    judge.Verdict
 	Prediction judge.Prediction
@@ -45,42 +45,42 @@ type Options struct {
 
 // Comparison holds the differences between two sets of runs.
 type Comparison struct {
-	Format string  `json:"format"`
-	A      string  `json:"a"`
-	B      string  `json:"b"`
-	Alpha  float64 `json:"alpha"`
-	Cells  []Cell  `json:"cells"`
+	Format string     `json:"format"`
+	A      string     `json:"a"`
+	B      string     `json:"b"`
+	Alpha  float64    `json:"alpha"`
+	Cells  []CellPair `json:"cells"`
 	// OnlyA and OnlyB list the cells that exist on one side only.
-	OnlyA []Name `json:"onlyA"`
-	OnlyB []Name `json:"onlyB"`
+	OnlyA []CellID `json:"onlyA"`
+	OnlyB []CellID `json:"onlyB"`
 	// Tests is the number of statistical tests performed.
 	Tests int `json:"tests"`
 	// RunsNeeded is how many runs each side needs to confirm the unsettled differences, or 0 if
 	// there are none.
-	Enough int `json:"enough,omitempty"`
+	RunsNeeded int `json:"enough,omitempty"`
 }
 
 // CellID identifies a cell independently of component versions.
-type Name struct {
+type CellID struct {
 	Scenario string          `json:"scenario"`
 	Cell     string          `json:"cell"`
 	Provider string          `json:"provider"`
 	Params   json.RawMessage `json:"params,omitempty"`
 	// NearestDifferences lists how an unpaired cell differs from the most similar cell on the other
 	// side.
-	Unlike []string `json:"unlike,omitempty"`
+	NearestDifferences []string `json:"unlike,omitempty"`
 }
 
 // CellPair is the comparison of two cells that differ only in component versions, if at all.
-type Cell struct {
-	Name
+type CellPair struct {
+	CellID
 	A Side `json:"a"`
 	B Side `json:"b"`
 	// Differences are confirmed. Unsettled differences need more runs.
 	Differences []Difference `json:"differences"`
 	Unsettled   []Difference `json:"unsettled"`
 	// Varies lists what differs between the repetitions of one side.
-	Varies []Varied `json:"varies"`
+	Varies []Variation `json:"varies"`
 	// Missing explains why the cells could not be compared. It is empty if they were.
 	Missing string `json:"missing,omitempty"`
 }
@@ -115,23 +115,23 @@ type Basis string
 
 const (
 	// BasisModel means that the predictions differ, or that only one side met its prediction.
-	OnModel Basis = "model"
+	BasisModel Basis = "model"
 	// BasisRuns means that the difference is statistically significant.
-	OnRuns Basis = "runs"
+	BasisRuns Basis = "runs"
 	// BasisTooFewRuns means that no model predicts the difference and there are too few runs to
 	// confirm it.
-	TooFew Basis = "too few runs"
+	BasisTooFewRuns Basis = "too few runs"
 )
 
 // Difference describes one way in which side B differs from side A.
 type Difference struct {
 	Kind Kind `json:"kind"`
 	// Of is the id of a claim or guard, the name of a series or step.
-	Of       string `json:"of"`
-	Sentence string `json:"sentence,omitempty"`
-	A        Saw    `json:"a"`
-	B        Saw    `json:"b"`
-	Basis    Basis  `json:"basis"`
+	Of       string     `json:"of"`
+	Sentence string     `json:"sentence,omitempty"`
+	A        SideResult `json:"a"`
+	B        SideResult `json:"b"`
+	Basis    Basis      `json:"basis"`
 	// Known reports that the models predict this difference and each side met its prediction.
 	Known bool `json:"known"`
 	// Worse and Better report how a guard's worst value on side B compares with side A.
@@ -142,18 +142,18 @@ type Difference struct {
 	Unit  string       `json:"unit,omitempty"`
 
 	// series names the series involved.
-	about []string
+	series []string
 	// p is the p-value. separated reports that the values of A and B do not overlap.
-	p      float64
-	parted bool
+	p         float64
+	separated bool
 }
 
 // IsTiming reports whether the difference is a duration, which depends on the host as much as on
 // the component.
-func (d Difference) Timing() bool { return d.Kind == Duration || d.Shift != nil && d.Unit == seconds }
+func (d Difference) IsTiming() bool { return d.Kind == Duration || d.Shift != nil && d.Unit == seconds }
 
 // SideResult holds the predicted and observed values of one side of a Difference.
-type Saw struct {
+type SideResult struct {
 	Observed  string `json:"observed"`
 	Predicted string `json:"predicted,omitempty"`
 	// Result is held, broken or inconclusive, with counts if the runs disagree.
@@ -161,31 +161,31 @@ type Saw struct {
 }
 
 // Variation is something that differs between the repetitions of one side.
-type Varied struct {
+type Variation struct {
 	Side string `json:"side"`
 	Kind Kind   `json:"kind"`
 	Of   string `json:"of"`
 	What string `json:"what"`
 	// Unreliable reports that a status or outcome varies, so the cell's result cannot be trusted.
-	Unsure bool `json:"unsure,omitempty"`
+	Unreliable bool `json:"unsure,omitempty"`
 	// Held is the fraction of runs of A and of B in which a varying claim or guard held.
-	Held *[2]Share `json:"held,omitempty"`
+	Held *[2]Fraction `json:"held,omitempty"`
 }
 
 // Fraction is K runs out of N.
-type Share struct {
+type Fraction struct {
 	K int `json:"k"`
 	N int `json:"n"`
 }
 
 // Sides compares the runs of side A (before) with those of side B (after). It returns an error if
 // pairing is ambiguous because one side has a cell in several versions.
-func Sides(nameA string, a []Run, nameB string, b []Run, o Options) (Comparison, error) {
+func Sides(nameA string, a []JudgedRun, nameB string, b []JudgedRun, o Options) (Comparison, error) {
 	if o.Alpha == 0 {
 		o.Alpha = stats.Alpha
 	}
-	out := Comparison{Format: Format, A: nameA, B: nameB, Alpha: o.Alpha, Cells: []Cell{}, OnlyA: []Name{}, OnlyB: []Name{}}
-	before, after, err := groups(nameA, a, nameB, b)
+	out := Comparison{Format: Format, A: nameA, B: nameB, Alpha: o.Alpha, Cells: []CellPair{}, OnlyA: []CellID{}, OnlyB: []CellID{}}
+	before, after, err := groupSides(nameA, a, nameB, b)
 	if err != nil {
 		return out, err
 	}
@@ -193,17 +193,17 @@ func Sides(nameA string, a []Run, nameB string, b []Run, o Options) (Comparison,
 		if other := find(after, g.key); other != nil {
 			out.Cells = append(out.Cells, pair(g, *other))
 		} else {
-			g.name.Unlike = unlike(g, "B", after)
+			g.name.NearestDifferences = nearestDifferences(g, "B", after)
 			out.OnlyA = append(out.OnlyA, g.name)
 		}
 	}
 	for _, g := range after {
 		if find(before, g.key) == nil {
-			g.name.Unlike = unlike(g, "A", before)
+			g.name.NearestDifferences = nearestDifferences(g, "A", before)
 			out.OnlyB = append(out.OnlyB, g.name)
 		}
 	}
-	out.settle()
+	out.testSignificance()
 	return out, nil
 }
 
@@ -217,69 +217,69 @@ func (c Comparison) Differences() int {
 }
 
 // BehaviourDifferences returns the confirmed differences that are not about timing.
-func (c Cell) Behaviour() []Difference {
-	return slices.DeleteFunc(slices.Clone(c.Differences), Difference.Timing)
+func (c CellPair) BehaviourDifferences() []Difference {
+	return slices.DeleteFunc(slices.Clone(c.Differences), Difference.IsTiming)
 }
 
 // Unreliable reports whether the cell's repetitions disagree, are inconclusive or are missing.
-func (c Cell) Unsure() bool {
-	return c.Missing != "" || slices.ContainsFunc(c.Varies, func(v Varied) bool { return v.Unsure })
+func (c CellPair) Unreliable() bool {
+	return c.Missing != "" || slices.ContainsFunc(c.Varies, func(v Variation) bool { return v.Unreliable })
 }
 
 // Complete reports whether every cell is paired and every pair has valid runs on both sides.
 func (c Comparison) Complete() bool {
 	return len(c.Cells) > 0 && len(c.OnlyA)+len(c.OnlyB) == 0 &&
-		!slices.ContainsFunc(c.Cells, func(c Cell) bool { return c.Missing != "" })
+		!slices.ContainsFunc(c.Cells, func(c CellPair) bool { return c.Missing != "" })
 }
 
 // testSignificance tests the candidate differences of all cells together, correcting for multiple
 // comparisons. A candidate that is not significant is kept as unsettled if the values of the two
 // sides do not overlap.
-func (c *Comparison) settle() {
-	var asked []*Difference
+func (c *Comparison) testSignificance() {
+	var tested []*Difference
 	parted := 0
 	for i := range c.Cells {
 		for j := range c.Cells[i].Differences {
 			if d := &c.Cells[i].Differences[j]; d.Basis == "" {
-				asked = append(asked, d)
-				if d.parted {
+				tested = append(tested, d)
+				if d.separated {
 					parted++
 				}
 			}
 		}
 	}
-	ps := make([]float64, len(asked))
-	for i, d := range asked {
+	ps := make([]float64, len(tested))
+	for i, d := range tested {
 		ps[i] = d.p
 	}
-	for i, found := range stats.Found(ps, c.Alpha) {
+	for i, found := range stats.Significant(ps, c.Alpha) {
 		switch {
 		case found:
-			asked[i].Basis = OnRuns
-		case asked[i].parted:
-			asked[i].Basis = TooFew
+			tested[i].Basis = BasisRuns
+		case tested[i].separated:
+			tested[i].Basis = BasisTooFewRuns
 		}
 	}
 	unsettled := 0
 	for i := range c.Cells {
-		c.Cells[i].sift()
+		c.Cells[i].partitionDifferences()
 		unsettled += len(c.Cells[i].Unsettled)
 	}
-	if c.Tests = len(asked); unsettled > 0 {
-		c.Enough = stats.Enough(c.Alpha * float64(parted) / float64(c.Tests))
+	if c.Tests = len(tested); unsettled > 0 {
+		c.RunsNeeded = stats.MinSampleSize(c.Alpha * float64(parted) / float64(c.Tests))
 	}
 }
 
 // partitionDifferences sorts the candidates by kind into Differences and Unsettled, and drops those
 // without evidence.
-func (c *Cell) sift() {
+func (c *CellPair) partitionDifferences() {
 	all := c.Differences
 	c.Differences, c.Unsettled = []Difference{}, []Difference{}
 	for _, kind := range []Kind{Claim, Guard, Transition, Order, Extreme, Duration} {
 		for _, d := range all {
 			switch {
 			case d.Kind != kind || d.Basis == "":
-			case d.Basis == TooFew:
+			case d.Basis == BasisTooFewRuns:
 				c.Unsettled = append(c.Unsettled, d)
 			default:
 				c.Differences = append(c.Differences, d)
@@ -287,47 +287,47 @@ func (c *Cell) sift() {
 		}
 	}
 	if c.Varies == nil {
-		c.Varies = []Varied{}
+		c.Varies = []Variation{}
 	}
 }
 
 // pair compares two cells that have the same scenario and parameters.
-func pair(a, b cells) Cell {
-	c := comparing{Cell: Cell{Name: a.name, A: a.side(), B: b.side()}, a: a.valid(), b: b.valid()}
+func pair(a, b cellRuns) CellPair {
+	c := pairComparer{CellPair: CellPair{CellID: a.name, A: a.side(), B: b.side()}, a: a.valid(), b: b.valid()}
 	if len(c.a) == 0 || len(c.b) == 0 {
 		c.Missing = strings.Join(slices.Concat(a.missing("A", c.a), b.missing("B", c.b)), "; ")
-		return c.Cell
+		return c.CellPair
 	}
 	c.outcomes()
 	c.claims()
 	c.guards()
-	c.happened()
-	return c.Cell
+	c.compareTrajectories()
+	return c.CellPair
 }
 
 // pairComparer holds the state of one CellPair's comparison.
-type comparing struct {
-	Cell
-	a, b []Run
+type pairComparer struct {
+	CellPair
+	a, b []JudgedRun
 }
 
-func (c *comparing) add(d Difference) { c.Differences = append(c.Differences, d) }
+func (c *pairComparer) add(d Difference) { c.Differences = append(c.Differences, d) }
 
 // outcomes records a variation if a side's outcomes are mixed, invalid or inconclusive.
-func (c *comparing) outcomes() {
+func (c *pairComparer) outcomes() {
 	for _, side := range []struct {
 		name string
 		Side
 	}{{"A", c.A}, {"B", c.B}} {
 		flawed := side.Outcomes[judge.Invalid] + side.Outcomes[judge.Undecided]
 		if len(side.Outcomes) > 1 || flawed > 0 {
-			c.Varies = append(c.Varies, Varied{Side: side.name, Kind: Claim, Of: "outcome", What: tally(side.Outcomes), Unsure: true})
+			c.Varies = append(c.Varies, Variation{Side: side.name, Kind: Claim, Of: "outcome", What: formatOutcomes(side.Outcomes), Unreliable: true})
 		}
 	}
 }
 
 // formatOutcomes formats counts by outcome: "1 invalid, 2 pass".
-func tally(outcomes map[judge.Outcome]int) string {
+func formatOutcomes(outcomes map[judge.Outcome]int) string {
 	var out []string
 	for _, o := range []judge.Outcome{judge.Fail, judge.Invalid, judge.Undecided, judge.Pass} {
 		if n := outcomes[o]; n > 0 {

@@ -19,13 +19,13 @@ import (
 // seriesList describes a run in text. Each line is a series with its VALUE@SECOND points, "step NAME
 // FROM..TO", "claim ID PREDICTED OBSERVED STATUS about SERIES,...", or "guard ID EXPECTED WORST
 // STATUS". A guard's limit is 1.
-type told string
+type seriesList string
 
 // run builds the run, shifted by some seconds. The shift must not affect a comparison.
-func (lines told) run(t *testing.T, shift float64) compare.Run {
+func (lines seriesList) run(t *testing.T, shift float64) compare.JudgedRun {
 	t.Helper()
-	r := compare.Run{Header: recording.Header{Scenario: "toy", Cell: "toy", Params: json.RawMessage("{}")}, Verdict: judge.Verdict{Outcome: judge.Pass}}
-	var facts []recording.Fact
+	r := compare.JudgedRun{Header: recording.Header{Scenario: "toy", Cell: "toy", Params: json.RawMessage("{}")}, Verdict: judge.Verdict{Outcome: judge.Pass}}
+	var facts []recording.Record
 	var defs []series.Definition
 	for line := range strings.SplitSeq(string(lines), "\n") {
 		words := strings.Fields(line)
@@ -35,7 +35,7 @@ func (lines told) run(t *testing.T, shift float64) compare.Run {
 			of := judge.Sequence{Of: words[6]}
 			var check judge.Check = of
 			if names := strings.Split(words[6], ","); len(names) > 1 {
-				check = judge.Path{Of: names}
+				check = judge.StatePath{Of: names}
 			}
 			r.Prediction.Claims = append(r.Prediction.Claims, judge.Claim{ID: words[1], Check: check})
 			r.Verdict.Claims = append(r.Verdict.Claims, judge.ClaimResult{ID: words[1], Predicted: words[2], Observed: words[3], Status: judge.Status(words[4])})
@@ -51,25 +51,25 @@ func (lines told) run(t *testing.T, shift float64) compare.Run {
 			r.Verdict.Outcome = judge.Outcome(words[1])
 		case words[0] == "step":
 			from, to, _ := strings.Cut(words[2], "..")
-			facts = append(facts, fact(number(t, from)+shift, recording.Fact{Step: &recording.Step{Name: words[1], Phase: "begin"}}),
-				fact(number(t, to)+shift, recording.Fact{Step: &recording.Step{Name: words[1], Phase: "end"}}))
+			facts = append(facts, fact(number(t, from)+shift, recording.Record{Step: &recording.StepEvent{Name: words[1], Phase: "begin"}}),
+				fact(number(t, to)+shift, recording.Record{Step: &recording.StepEvent{Name: words[1], Phase: "end"}}))
 		default:
 			defs = append(defs, state(words[0]))
 			r.Prediction.Chart.Panels = append(r.Prediction.Chart.Panels, judge.Panel{Lines: []judge.Line{{Series: words[0]}}})
 			for _, w := range words[1:] {
 				value, at, _ := strings.Cut(w, "@")
 				body := fmt.Sprintf(`{"metadata":{"name":"o"},"message":%q}`, value)
-				facts = append(facts, fact(number(t, at)+shift, recording.Fact{Object: &recording.Object{Change: recording.Modified, Resource: words[0], Name: "o", Body: json.RawMessage(body)}}))
+				facts = append(facts, fact(number(t, at)+shift, recording.Record{Object: &recording.Object{Change: recording.Modified, Resource: words[0], Name: "o", Body: json.RawMessage(body)}}))
 			}
 		}
 	}
-	slices.SortStableFunc(facts, func(a, b recording.Fact) int { return int(a.T - b.T) })
+	slices.SortStableFunc(facts, func(a, b recording.Record) int { return int(a.T - b.T) })
 	for i := range facts {
 		if facts[i].Object != nil {
 			facts[i].Object.RV = uint64(i + 1)
 		}
 	}
-	set, err := series.Read(recordingtest.Of(t, time.Hour, facts...), defs)
+	set, err := series.Read(recordingtest.NewReader(t, time.Hour, facts...), defs)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +86,7 @@ func number(t *testing.T, text string) float64 {
 	return v
 }
 
-func fact(at float64, f recording.Fact) recording.Fact {
+func fact(at float64, f recording.Record) recording.Record {
 	f.T = int64(at * 1e9)
 	return f
 }
@@ -101,9 +101,9 @@ func state(name string) series.Definition {
 }
 
 // times returns n repetitions of a run, each slightly later than the previous one.
-func times(t *testing.T, n int, lines told) []compare.Run {
+func times(t *testing.T, n int, lines seriesList) []compare.JudgedRun {
 	t.Helper()
-	var out []compare.Run
+	var out []compare.JudgedRun
 	for i := range n {
 		out = append(out, lines.run(t, float64(i)*0.2))
 	}
@@ -113,7 +113,7 @@ func times(t *testing.T, n int, lines told) []compare.Run {
 func TestSides(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		a, b []compare.Run
+		a, b []compare.JudgedRun
 		// want has one line per difference. "?" marks an unsettled one and "~" a variation.
 		want   string
 		enough int
@@ -221,23 +221,23 @@ func TestSides(t *testing.T) {
 			if text := brief(got.Cells[0]); text != c.want {
 				t.Errorf("got\n%s\nwant\n%s", text, c.want)
 			}
-			if got.Enough != c.enough {
-				t.Errorf("%d runs are said to be enough, want %d", got.Enough, c.enough)
+			if got.RunsNeeded != c.enough {
+				t.Errorf("%d runs are said to be enough, want %d", got.RunsNeeded, c.enough)
 			}
 		})
 	}
 }
 
-func steps(t *testing.T, seconds ...float64) []compare.Run {
+func steps(t *testing.T, seconds ...float64) []compare.JudgedRun {
 	t.Helper()
-	var out []compare.Run
+	var out []compare.JudgedRun
 	for _, s := range seconds {
-		out = append(out, told(fmt.Sprintf("step go 1..%g", 1+s)).run(t, 0))
+		out = append(out, seriesList(fmt.Sprintf("step go 1..%g", 1+s)).run(t, 0))
 	}
 	return out
 }
 
-func brief(c compare.Cell) string {
+func brief(c compare.CellPair) string {
 	var out []string
 	line := func(mark string, d compare.Difference, basis string) {
 		out = append(out, fmt.Sprintf("%s%s %s: %s | %s%s", mark, d.Kind, d.Of, d.A.Observed, d.B.Observed, basis))
@@ -257,7 +257,7 @@ func brief(c compare.Cell) string {
 	}
 	for _, v := range c.Varies {
 		text := fmt.Sprintf("~ %s %s in %s: %s", v.Kind, v.Of, v.Side, v.What)
-		if v.Unsure {
+		if v.Unreliable {
 			text += " (unsure)"
 		}
 		out = append(out, text)
@@ -267,14 +267,14 @@ func brief(c compare.Cell) string {
 
 func TestCellsArePairedByScenarioAndParameters(t *testing.T) {
 	t.Parallel()
-	cell := func(params, version, cell string) compare.Run {
-		r := told("weight 0@1").run(t, 0)
+	cell := func(params, version, cell string) compare.JudgedRun {
+		r := seriesList("weight 0@1").run(t, 0)
 		r.Header.Cell, r.Params = cell, json.RawMessage(params)
 		r.Header.Components = []recording.Component{{Name: "argo-rollouts", Version: version}}
 		return r
 	}
-	old := []compare.Run{cell(`{"n":1}`, "v1", "toy[argo-rollouts=v1,n=1]"), cell(`{"n":2}`, "v1", "toy[argo-rollouts=v1,n=2]")}
-	new := []compare.Run{cell(`{"n":3}`, "v2", "toy[argo-rollouts=v2,n=3]"), cell(`{"n":1}`, "v2", "other[argo-rollouts=v2]")}
+	old := []compare.JudgedRun{cell(`{"n":1}`, "v1", "toy[argo-rollouts=v1,n=1]"), cell(`{"n":2}`, "v1", "toy[argo-rollouts=v1,n=2]")}
+	new := []compare.JudgedRun{cell(`{"n":3}`, "v2", "toy[argo-rollouts=v2,n=3]"), cell(`{"n":1}`, "v2", "other[argo-rollouts=v2]")}
 	got, err := compare.Sides("old", old, "new", new, compare.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -293,13 +293,13 @@ func TestCellsArePairedByScenarioAndParameters(t *testing.T) {
 
 func TestInvalidRunsAreLeftOut(t *testing.T) {
 	t.Parallel()
-	valid, invalid := told("weight 0@1").run(t, 0), told("outcome invalid\nweight 7@1").run(t, 0)
-	got, err := compare.Sides("A", []compare.Run{valid, invalid}, "B", []compare.Run{valid}, compare.Options{})
-	if err != nil || len(got.Cells) != 1 || got.Cells[0].A.Runs != 1 || !got.Cells[0].Unsure() || got.Differences() != 0 {
+	valid, invalid := seriesList("weight 0@1").run(t, 0), seriesList("outcome invalid\nweight 7@1").run(t, 0)
+	got, err := compare.Sides("A", []compare.JudgedRun{valid, invalid}, "B", []compare.JudgedRun{valid}, compare.Options{})
+	if err != nil || len(got.Cells) != 1 || got.Cells[0].A.Runs != 1 || !got.Cells[0].Unreliable() || got.Differences() != 0 {
 		t.Errorf("one invalid run of two: %+v, %v", got, err)
 	}
 	invalid.Verdict.Reasons = []string{"set-up: too late"}
-	got, err = compare.Sides("A", []compare.Run{valid}, "B", []compare.Run{invalid}, compare.Options{})
+	got, err = compare.Sides("A", []compare.JudgedRun{valid}, "B", []compare.JudgedRun{invalid}, compare.Options{})
 	if err != nil || got.Cells[0].Missing != "none of the runs of B is valid (set-up: too late)" || got.Complete() {
 		t.Errorf("no valid run: %+v, %v", got, err)
 	}

@@ -12,14 +12,14 @@ import (
 
 // raceWindow is the distance below which the order of two transitions is meaningless. Two
 // controllers that react to the same change can act in either order.
-const race = 150 * time.Millisecond
+const raceWindow = 150 * time.Millisecond
 
 // order finds pairs of transitions that have one order in all runs of A and the opposite order in
 // all runs of B.
-func (h *sides) order() {
-	o := h.turns()
+func (h *trajectoryComparer) order() {
+	o := h.findSwaps()
 	left := map[int]map[int]bool{}
-	for p := range o.turned {
+	for p := range o.swapped {
 		for _, i := range []int{p[0], p[1]} {
 			if left[i] == nil {
 				left[i] = map[int]bool{}
@@ -38,34 +38,34 @@ func (h *sides) order() {
 			break
 		}
 		i := byNumber(counts)[0]
-		h.moved(o, i, left[i])
+		h.recordSwap(o, i, left[i])
 		for j := range left[i] {
 			delete(left[j], i)
 		}
 		delete(left, i)
 	}
-	if len(o.turned) == 0 && o.uneven > 0 { // it still counts as a statistical test
+	if len(o.swapped) == 0 && o.uneven > 0 { // it still counts as a statistical test
 		h.add(Difference{Kind: Order, p: 1})
 	}
 }
 
 // orderSwaps holds the pairs of transitions whose order differs between the sides.
-type turns struct {
-	all    []transition
-	turned map[[2]int]bool
+type orderSwaps struct {
+	all     []transition
+	swapped map[[2]int]bool
 	// uneven counts the pairs whose order is not the same in all runs.
 	uneven int
 }
 
-func (h *sides) turns() turns {
-	o := turns{all: h.common(), turned: map[[2]int]bool{}}
+func (h *trajectoryComparer) findSwaps() orderSwaps {
+	o := orderSwaps{all: h.common(), swapped: map[[2]int]bool{}}
 	for j := range o.all {
 		for i := range j {
 			a, b := orderIn(h.a, o.all[i], o.all[j]), orderIn(h.b, o.all[i], o.all[j])
-			if a.sign*b.sign < 0 && (a.apart >= race || b.apart >= race) {
-				o.turned[[2]int{i, j}] = true
+			if a.sign*b.sign < 0 && (a.apart >= raceWindow || b.apart >= raceWindow) {
+				o.swapped[[2]int{i, j}] = true
 			}
-			if (a.sign == 0 || a.sign != b.sign) && max(a.farthest, b.farthest) >= race {
+			if (a.sign == 0 || a.sign != b.sign) && max(a.farthest, b.farthest) >= raceWindow {
 				o.uneven++
 			}
 		}
@@ -75,10 +75,13 @@ func (h *sides) turns() turns {
 
 // common returns the transitions that every run has, in the order of the first run. It omits
 // initial values, which have no position in the order.
-func (h *sides) common() []transition {
+func (h *trajectoryComparer) common() []transition {
 	var out []transition
 	for tr, m := range h.a[0].at {
-		if m.begin || slices.Contains(h.a[0].computed, tr.series) || slices.ContainsFunc(h.both(), func(t trajectory) bool { m, ok := t.at[tr]; return !ok || m.begin || slices.Contains(t.cut, tr.series) }) {
+		if m.begin || slices.Contains(h.a[0].computed, tr.series) || slices.ContainsFunc(h.both(), func(t trajectory) bool {
+			m, ok := t.at[tr]
+			return !ok || m.begin || slices.Contains(t.gapped, tr.series)
+		}) {
 			continue
 		}
 		out = append(out, tr)
@@ -90,19 +93,19 @@ func (h *sides) common() []transition {
 }
 
 // pairOrder is the order of two transitions over all runs of a side.
-type ordered struct {
+type pairOrder struct {
 	// sign is -1 if the first always comes first, 1 if the second does, and 0 if the order varies.
 	sign int
 	// apart and farthest are the minimum and maximum time between them.
 	apart, farthest time.Duration
 }
 
-func orderIn(ts []trajectory, x, y transition) ordered {
-	var out ordered
+func orderIn(ts []trajectory, x, y transition) pairOrder {
+	var out pairOrder
 	for i, t := range ts {
 		sign, apart := between(t.at[x], t.at[y])
 		if i == 0 {
-			out = ordered{sign, apart, apart}
+			out = pairOrder{sign, apart, apart}
 			continue
 		}
 		if sign != out.sign {
@@ -120,14 +123,14 @@ func between(x, y moment) (sign int, apart time.Duration) {
 	switch {
 	case x.rv > 0 && y.rv > 0:
 		return cmp.Compare(x.rv, y.rv), apart
-	case apart < race:
+	case apart < raceWindow:
 		return 0, apart
 	}
 	return cmp.Compare(x.t, y.t), apart
 }
 
 // recordSwap records a transition whose order relative to others changed.
-func (h *sides) moved(o turns, i int, others map[int]bool) {
+func (h *trajectoryComparer) recordSwap(o orderSwaps, i int, others map[int]bool) {
 	var before, after []string // relative to transition i in A; reversed in B
 	about := []string{o.all[i].series}
 	for j := range o.all {
@@ -143,10 +146,10 @@ func (h *sides) moved(o turns, i int, others map[int]bool) {
 			about = append(about, o.all[j].series)
 		}
 	}
-	d := Difference{Kind: Order, Of: o.all[i].String(), about: about, parted: true}
+	d := Difference{Kind: Order, Of: o.all[i].String(), series: about, separated: true}
 	d.A.Observed, d.B.Observed = neighbours(before, after), neighbours(after, before)
-	d.p = min(1, float64(max(o.uneven, 1))*stats.Least(len(h.a), len(h.b)))
-	h.placeAny(&d)
+	d.p = min(1, float64(max(o.uneven, 1))*stats.MinPValue(len(h.a), len(h.b)))
+	h.attributeOrderToModel(&d)
 	h.add(d)
 }
 
@@ -170,17 +173,17 @@ func neighbours(after, before []string) string {
 
 // attributeOrderToModel confirms an order difference if the models predict it for at least one pair
 // of series. Models make no predictions about script steps.
-func (h *sides) placeAny(d *Difference) {
-	if len(d.about) == 1 {
-		h.place(d)
+func (h *trajectoryComparer) attributeOrderToModel(d *Difference) {
+	if len(d.series) == 1 {
+		h.attributeToModel(d)
 		return
 	}
-	for _, other := range d.about[1:] {
-		if other == ofStep || d.about[0] == ofStep {
+	for _, other := range d.series[1:] {
+		if other == stepSeries || d.series[0] == stepSeries {
 			continue
 		}
-		of := Difference{about: []string{d.about[0], other}}
-		if h.place(&of); of.Basis != "" {
+		of := Difference{series: []string{d.series[0], other}}
+		if h.attributeToModel(&of); of.Basis != "" {
 			d.Basis, d.Known = of.Basis, of.Known
 			return
 		}

@@ -17,11 +17,11 @@ type transition struct {
 }
 
 // stepSeries is the series name used for script steps.
-const ofStep = "step"
+const stepSeries = "step"
 
 func (t transition) String() string {
 	text := t.series + " = " + t.value
-	if t.series == ofStep {
+	if t.series == stepSeries {
 		text = "step " + t.value
 	}
 	if t.nth > 1 {
@@ -49,29 +49,29 @@ type trajectory struct {
 	// steps holds the duration of each script step, in seconds.
 	steps map[string]float64
 	// gapped lists the series in which a watch gap may have lost changes.
-	cut []string
+	gapped []string
 	// computed lists derived series, whose order only repeats that of their inputs.
 	computed []string
 }
 
 // maxEvents is the maximum number of events in a series that is compared event by event. Larger
 // series are left to the claims that count them.
-const most = 40
+const maxEvents = 40
 
-func trajectoryOf(r Run) trajectory {
+func trajectoryOf(r JudgedRun) trajectory {
 	t := trajectory{values: map[string][]string{}, at: map[transition]moment{}, highest: map[string]float64{}, lowest: map[string]float64{}, steps: map[string]float64{}}
 	in, reached := r.Set.Resolve(r.Prediction.Chart.Window)
 	if !reached {
 		in = series.Interval{To: r.Set.End}
 	}
-	for _, name := range told(r) {
+	for _, name := range seriesList(r) {
 		s, err := r.Set.Get(name)
 		if err != nil {
 			continue
 		}
 		t.add(s, in)
 		if slices.ContainsFunc(r.Set.GapsOf(s.Resources, in), func(g series.Gap) bool { return !g.Lossless }) {
-			t.cut = append(t.cut, name)
+			t.gapped = append(t.gapped, name)
 		}
 	}
 	for _, d := range r.Prediction.Definitions {
@@ -83,7 +83,7 @@ func trajectoryOf(r Run) trajectory {
 		if !step.Ended || step.Begin < in.From || step.End > in.To {
 			continue
 		}
-		t.at[t.next(ofStep, step.Name)] = moment{t: step.Begin}
+		t.at[t.next(stepSeries, step.Name)] = moment{t: step.Begin}
 		t.steps[step.Name] = (step.End - step.Begin).Seconds()
 	}
 	return t
@@ -92,25 +92,25 @@ func trajectoryOf(r Run) trajectory {
 // seriesList returns the event series and API object series that the run's claims, guards and
 // chart use. Sampled measurements (load, shares, connections) have no discrete transitions, so they
 // are compared only through claims and guards.
-func told(r Run) []string {
-	wanted := map[string]bool{}
+func seriesList(r JudgedRun) []string {
+	referenced := map[string]bool{}
 	for _, claim := range r.Prediction.Claims {
-		for _, name := range subjects([]Run{r}, claim.ID) {
-			wanted[name] = true
+		for _, name := range checkedSeries([]JudgedRun{r}, claim.ID) {
+			referenced[name] = true
 		}
 	}
 	for _, g := range r.Prediction.Guards {
-		wanted[g.Series] = true
+		referenced[g.Series] = true
 	}
 	for _, p := range r.Prediction.Chart.Panels {
 		for _, line := range p.Lines {
-			wanted[line.Series] = true
+			referenced[line.Series] = true
 		}
 	}
 	var out []string
 	for _, name := range r.Set.Names() {
 		s, err := r.Set.Get(name)
-		if err == nil && wanted[name] && (s.Kind == series.Event || s.Stored()) {
+		if err == nil && referenced[name] && (s.Kind == series.Event || s.Stored()) {
 			out = append(out, name)
 		}
 	}
@@ -119,7 +119,7 @@ func told(r Run) []string {
 
 func (t *trajectory) add(s *series.Series, in series.Interval) {
 	points := s.Changes(in)
-	if s.Kind == series.Event && len(points) > most {
+	if s.Kind == series.Event && len(points) > maxEvents {
 		return
 	}
 	t.names = append(t.names, s.Name)

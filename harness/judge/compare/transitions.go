@@ -11,8 +11,8 @@ import (
 )
 
 // compareTrajectories compares the values, extremes, event order and step durations of both sides.
-func (c *comparing) happened() {
-	h := sides{comparing: c, a: trajectories(c.a), b: trajectories(c.b)}
+func (c *pairComparer) compareTrajectories() {
+	h := trajectoryComparer{pairComparer: c, a: trajectories(c.a), b: trajectories(c.b)}
 	for _, name := range h.names() {
 		h.values(name)
 		h.extreme(name, "highest", func(t trajectory) (float64, bool) { v, ok := t.highest[name]; return v, ok })
@@ -23,12 +23,12 @@ func (c *comparing) happened() {
 }
 
 // trajectoryComparer holds the trajectories of both sides' runs.
-type sides struct {
-	*comparing
+type trajectoryComparer struct {
+	*pairComparer
 	a, b []trajectory
 }
 
-func trajectories(runs []Run) []trajectory {
+func trajectories(runs []JudgedRun) []trajectory {
 	out := make([]trajectory, len(runs))
 	for i, r := range runs {
 		out[i] = trajectoryOf(r)
@@ -36,18 +36,18 @@ func trajectories(runs []Run) []trajectory {
 	return out
 }
 
-func (h *sides) both() []trajectory { return slices.Concat(h.a, h.b) }
+func (h *trajectoryComparer) both() []trajectory { return slices.Concat(h.a, h.b) }
 
 // names returns the series that every run has. A series with a lossy gap is reported as a variation
 // and skipped, because the lost changes may have been identical.
-func (h *sides) names() []string {
+func (h *trajectoryComparer) names() []string {
 	var out []string
 	for _, name := range h.a[0].names {
 		if slices.ContainsFunc(h.both(), func(t trajectory) bool { return !slices.Contains(t.names, name) }) {
 			continue
 		}
-		if slices.ContainsFunc(h.both(), func(t trajectory) bool { return slices.Contains(t.cut, name) }) {
-			h.Varies = append(h.Varies, Varied{Side: h.cutSide(name), Kind: Transition, Of: name, What: "its watch was cut: not compared"})
+		if slices.ContainsFunc(h.both(), func(t trajectory) bool { return slices.Contains(t.gapped, name) }) {
+			h.Varies = append(h.Varies, Variation{Side: h.cutSide(name), Kind: Transition, Of: name, What: "its watch was cut: not compared"})
 			continue
 		}
 		out = append(out, name)
@@ -55,22 +55,22 @@ func (h *sides) names() []string {
 	return out
 }
 
-func (h *sides) cutSide(name string) string {
-	if slices.ContainsFunc(h.a, func(t trajectory) bool { return slices.Contains(t.cut, name) }) {
+func (h *trajectoryComparer) cutSide(name string) string {
+	if slices.ContainsFunc(h.a, func(t trajectory) bool { return slices.Contains(t.gapped, name) }) {
 		return "A"
 	}
 	return "B"
 }
 
 // occurrences counts the runs of each side that contain a transition.
-type seen struct{ a, b int }
+type occurrences struct{ a, b int }
 
 // separates reports whether the transition occurred in all runs of one side and none of the other.
-func (s seen) parted(a, b int) bool { return s.a == a && s.b == 0 || s.a == 0 && s.b == b }
+func (s occurrences) separates(a, b int) bool { return s.a == a && s.b == 0 || s.a == 0 && s.b == b }
 
 // values compares the values that a series takes.
-func (h *sides) values(name string) {
-	counts := map[transition]seen{}
+func (h *trajectoryComparer) values(name string) {
+	counts := map[transition]occurrences{}
 	for _, t := range h.a {
 		for _, tr := range t.of(name) {
 			s := counts[tr]
@@ -90,7 +90,7 @@ func (h *sides) values(name string) {
 		if s.a+s.b < len(h.a)+len(h.b) {
 			uneven++
 		}
-		if s.parted(len(h.a), len(h.b)) {
+		if s.separates(len(h.a), len(h.b)) {
 			parted[tr] = true
 		}
 	}
@@ -98,14 +98,14 @@ func (h *sides) values(name string) {
 		return
 	}
 	h.varying(name)
-	d := Difference{Kind: Transition, Of: name, about: []string{name}, parted: len(parted) > 0, p: 1}
-	a, b := course(h.a, name), course(h.b, name)
-	matter := about(parted, a, b, name)
+	d := Difference{Kind: Transition, Of: name, series: []string{name}, separated: len(parted) > 0, p: 1}
+	a, b := commonSequence(h.a, name), commonSequence(h.b, name)
+	matter := withNeighbours(parted, a, b, name)
 	d.A.Observed, d.B.Observed = abridged(a, name, matter), abridged(b, name, matter)
-	if d.parted {
-		d.p = min(1, float64(uneven)*stats.Least(len(h.a), len(h.b)))
+	if d.separated {
+		d.p = min(1, float64(uneven)*stats.MinPValue(len(h.a), len(h.b)))
 	}
-	h.place(&d)
+	h.attributeToModel(&d)
 	h.add(d)
 }
 
@@ -113,7 +113,7 @@ func (h *sides) values(name string) {
 func (t trajectory) of(name string) []transition { return numbered(t.values[name], name) }
 
 // varying records a series whose values differ between the runs of one side.
-func (h *sides) varying(name string) {
+func (h *trajectoryComparer) varying(name string) {
 	all := func(ts []trajectory) []string {
 		out := make([]string, len(ts))
 		for i, t := range ts {
@@ -126,7 +126,7 @@ func (h *sides) varying(name string) {
 		texts []string
 	}{{"A", all(h.a)}, {"B", all(h.b)}} {
 		if !same(side.texts) {
-			h.Varies = append(h.Varies, Varied{Side: side.name, Kind: Transition, Of: name,
+			h.Varies = append(h.Varies, Variation{Side: side.name, Kind: Transition, Of: name,
 				What: fmt.Sprintf("%d courses in %d runs", len(slices.Compact(slices.Sorted(slices.Values(side.texts)))), len(side.texts))})
 		}
 	}
@@ -135,7 +135,7 @@ func (h *sides) varying(name string) {
 const arrow = " → "
 
 // commonSequence returns the series' most frequent sequence of values among the runs.
-func course(ts []trajectory, name string) []string {
+func commonSequence(ts []trajectory, name string) []string {
 	best, most := ts[0].values[name], 0
 	for _, t := range ts {
 		n := 0
@@ -163,7 +163,7 @@ func numbered(values []string, name string) []transition {
 
 // withNeighbours returns the transitions that separate the sides, and the ones just before and
 // after them, which show where the other side has something missing.
-func about(parted map[transition]bool, a, b []string, name string) map[transition]bool {
+func withNeighbours(parted map[transition]bool, a, b []string, name string) map[transition]bool {
 	out := map[transition]bool{}
 	for _, values := range [][]string{a, b} {
 		all := numbered(values, name)
@@ -179,7 +179,7 @@ func about(parted map[transition]bool, a, b []string, name string) map[transitio
 }
 
 // maxUnabridged is the length of the longest sequence that is printed in full.
-const whole = 10
+const maxUnabridged = 10
 
 // abridged formats a sequence. For a long one it keeps only the ends and the relevant transitions.
 func abridged(values []string, name string, matter map[transition]bool) string {
@@ -189,7 +189,7 @@ func abridged(values []string, name string, matter map[transition]bool) string {
 	var out []string
 	for i, tr := range numbered(values, name) {
 		switch {
-		case i == 0 || i == len(values)-1 || len(values) <= whole || matter[tr]:
+		case i == 0 || i == len(values)-1 || len(values) <= maxUnabridged || matter[tr]:
 			out = append(out, tr.value)
 		case out[len(out)-1] != "…":
 			out = append(out, "…")
@@ -199,7 +199,7 @@ func abridged(values []string, name string, matter map[transition]bool) string {
 }
 
 // extreme compares the highest or lowest value of a series.
-func (h *sides) extreme(name, which string, of func(trajectory) (float64, bool)) {
+func (h *trajectoryComparer) extreme(name, which string, of func(trajectory) (float64, bool)) {
 	collect := func(ts []trajectory) []float64 {
 		var out []float64
 		for _, t := range ts {
@@ -213,15 +213,15 @@ func (h *sides) extreme(name, which string, of func(trajectory) (float64, bool))
 	if len(a) == 0 || len(b) == 0 || slices.Min(a) == slices.Max(a) && slices.Equal(slices.Compact(slices.Sorted(slices.Values(b))), a[:1]) {
 		return
 	}
-	d := Difference{Kind: Extreme, Of: which + " " + name, A: Saw{Observed: spread(a, "")}, B: Saw{Observed: spread(b, "")}, about: []string{name}, p: 1}
-	h.place(&d)
-	h.numbers(d, a, b, "")
+	d := Difference{Kind: Extreme, Of: which + " " + name, A: SideResult{Observed: formatRange(a, "")}, B: SideResult{Observed: formatRange(b, "")}, series: []string{name}, p: 1}
+	h.attributeToModel(&d)
+	h.compareNumbers(d, a, b, "")
 }
 
 // steps compares how long the script's steps took.
-func (h *sides) steps() {
+func (h *trajectoryComparer) steps() {
 	var names []string
-	for _, s := range h.comparing.a[0].Set.Steps {
+	for _, s := range h.pairComparer.a[0].Set.Steps {
 		if _, ok := h.a[0].steps[s.Name]; ok && !slices.Contains(names, s.Name) {
 			names = append(names, s.Name)
 		}
@@ -237,29 +237,29 @@ func (h *sides) steps() {
 			return out
 		}
 		a, b := collect(h.a), collect(h.b)
-		h.numbers(Difference{Kind: Duration, Of: "step " + name, A: Saw{Observed: spread(a, seconds)}, B: Saw{Observed: spread(b, seconds)}, p: 1}, a, b, seconds)
+		h.compareNumbers(Difference{Kind: Duration, Of: "step " + name, A: SideResult{Observed: formatRange(a, seconds)}, B: SideResult{Observed: formatRange(b, seconds)}, p: 1}, a, b, seconds)
 	}
 }
 
 // attributeToModel confirms d if a claim or guard on the same series already differs according to
 // the models. The difference is Known if each side met its prediction.
-func (c *comparing) place(d *Difference) {
+func (c *pairComparer) attributeToModel(d *Difference) {
 	var settled, unknown bool
 	for _, of := range c.Differences {
-		if of.Basis != OnModel || of.Kind != Claim && of.Kind != Guard || !c.covers(of.about, d.about) {
+		if of.Basis != BasisModel || of.Kind != Claim && of.Kind != Guard || !c.covers(of.series, d.series) {
 			continue
 		}
 		settled = true
 		unknown = unknown || !of.Known
 	}
 	if settled {
-		d.Basis, d.Known = OnModel, !unknown && c.heldAbout(d.about)
+		d.Basis, d.Known = BasisModel, !unknown && c.heldAbout(d.series)
 	}
 }
 
 // covers reports whether a claim or guard concerns exactly the series of a difference: only that
 // series, or both series of an order difference.
-func (c *comparing) covers(about, happened []string) bool {
+func (c *pairComparer) covers(about, happened []string) bool {
 	if len(happened) == 1 {
 		return !slices.ContainsFunc(about, func(name string) bool { return name != happened[0] }) && len(about) > 0
 	}
@@ -267,10 +267,10 @@ func (c *comparing) covers(about, happened []string) bool {
 }
 
 // heldAbout reports whether every claim on the series held in every run.
-func (c *comparing) heldAbout(names []string) bool {
+func (c *pairComparer) heldAbout(names []string) bool {
 	for _, r := range slices.Concat(c.a, c.b) {
 		for i, claim := range r.Prediction.Claims {
-			if i < len(r.Verdict.Claims) && c.covers(judge.Subjects(claim.Check), names) && r.Verdict.Claims[i].Status != judge.Held {
+			if i < len(r.Verdict.Claims) && c.covers(judge.CheckedSeries(claim.Check), names) && r.Verdict.Claims[i].Status != judge.Held {
 				return false
 			}
 		}

@@ -10,7 +10,7 @@ import (
 
 // nearestDifferences lists how an unpaired cell differs from the most similar cell on the other
 // side: "replicas 3, and 5 in B". It returns nil if that side has no cell of the scenario.
-func unlike(c cells, side string, others []cells) []string {
+func nearestDifferences(c cellRuns, side string, others []cellRuns) []string {
 	var least []string
 	for _, other := range others {
 		if other.name.Scenario != c.name.Scenario {
@@ -25,9 +25,9 @@ func unlike(c cells, side string, others []cells) []string {
 
 // maxValueBytes limits the combined length of two printed values. For longer ones, such as whole
 // manifests, only the parameter name is printed.
-const mostShown = 160
+const maxValueBytes = 160
 
-func differing(own, other Name, side string) []string {
+func differing(own, other CellID, side string) []string {
 	a, b := members(own), members(other)
 	names := maps.Clone(a)
 	maps.Copy(names, b)
@@ -35,7 +35,7 @@ func differing(own, other Name, side string) []string {
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		switch {
 		case a[name] == b[name]:
-		case len(a[name])+len(b[name]) > mostShown:
+		case len(a[name])+len(b[name]) > maxValueBytes:
 			out = append(out, name)
 		default:
 			out = append(out, fmt.Sprintf("%s %s, and %s in %s", name, orUnset(a[name]), orUnset(b[name]), side))
@@ -45,7 +45,7 @@ func differing(own, other Name, side string) []string {
 }
 
 // members returns the cell's parameters and provider as JSON text, by name.
-func members(n Name) map[string]string {
+func members(n CellID) map[string]string {
 	raw := map[string]json.RawMessage{}
 	_ = json.Unmarshal(n.Params, &raw) // an old recording may have none
 	out := map[string]string{"provider": n.Provider}

@@ -5,15 +5,15 @@ import (
 	"testing"
 )
 
-func TestACellWithoutAPartnerSaysWhatDiffers(t *testing.T) {
+func TestUnpairedCellListsDifferences(t *testing.T) {
 	t.Parallel()
-	manifest := `{"subject": {"rollout": "` + strings.Repeat("x", mostShown) + `"}}`
+	manifest := `{"subject": {"rollout": "` + strings.Repeat("x", maxValueBytes) + `"}}`
 	for _, c := range []struct{ own, other, want string }{
 		{`{"replicas": 3, "routing": "none"}`, `{"replicas": 5, "routing": "none"}`, "replicas 3, and 5 in B"},
 		{`{"rollout": "web.yaml"}`, `{}`, "rollout web.yaml, and unset in B"},
 		{manifest, `{}`, "subject"},
 	} {
-		if got := strings.Join(differing(Name{Params: []byte(c.own)}, Name{Params: []byte(c.other)}, "B"), "; "); got != c.want {
+		if got := strings.Join(differing(CellID{Params: []byte(c.own)}, CellID{Params: []byte(c.other)}, "B"), "; "); got != c.want {
 			t.Errorf("%s against %s: %q, want %q", c.own, c.other, got, c.want)
 		}
 	}

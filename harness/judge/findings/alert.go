@@ -9,28 +9,28 @@ import (
 // Alert groups the findings of one rule that point to the same line, so that a code review shows
 // one comment per line.
 type Alert struct {
-	Situation string
-	Decided   Place
+	Rule        string
+	FixLocation Location
 	// Findings has one entry per workload, worst first.
 	Findings []Finding
 }
 
 // GroupByLine groups findings into alerts, in the order of GroupByCause.
-func Alerts(findings []Finding) []Alert {
+func GroupByLine(findings []Finding) []Alert {
 	type at struct {
 		situation string
-		decided   Place
+		decided   Location
 		field     string
 	}
 	number := map[at]int{}
 	var out []Alert
-	for _, c := range Causes(findings) {
+	for _, c := range GroupByCause(findings) {
 		for _, f := range c.Findings {
-			k := at{f.Situation, f.Decided, c.Field}
+			k := at{f.Rule, f.FixLocation, c.Field}
 			i, seen := number[k]
 			if !seen {
 				i, number[k] = len(out), len(out)
-				out = append(out, Alert{Situation: f.Situation, Decided: f.Decided})
+				out = append(out, Alert{Rule: f.Rule, FixLocation: f.FixLocation})
 			}
 			out[i].Findings = append(out[i].Findings, f)
 		}
@@ -41,7 +41,7 @@ func Alerts(findings []Finding) []Alert {
 // Fingerprint returns an ID that does not change when lines move or more Rollouts inherit the line.
 func (a Alert) Fingerprint() string {
 	worst := a.Findings[0]
-	parts := []string{a.Situation, a.Decided.File}
+	parts := []string{a.Rule, a.FixLocation.File}
 	if worst.Edit != nil {
 		parts = append(parts, worst.Edit.Field)
 	}

@@ -9,28 +9,28 @@ import (
 // without a known fix are grouped by rule.
 type Cause struct {
 	// Field and Current are the field to edit and its value. They are empty if no fix is known.
-	Field, Now string
+	Field, Current string
 	// Precondition is the Precondition that the findings share.
-	Behind string
+	Precondition string
 	// Findings has one entry per rule and workload, worst first.
 	Findings []Finding
 }
 
 // GroupByCause groups findings by cause, worst first.
-func Causes(findings []Finding) []Cause {
-	type key struct{ field, now, behind, situation, kind string }
+func GroupByCause(findings []Finding) []Cause {
+	type key struct{ field, now, behind, rule, kind string }
 	number := map[key]int{}
 	var out []Cause
 	for _, f := range findings {
-		k := key{behind: f.Behind, situation: f.Situation}
+		k := key{behind: f.Precondition, rule: f.Rule}
 		if f.Edit != nil {
-			k = key{field: f.Edit.Field, now: f.Edit.Now, behind: f.Behind}
+			k = key{field: f.Edit.Field, now: f.Edit.Current, behind: f.Precondition}
 		}
 		k.kind = f.Kind
 		i, seen := number[k]
 		if !seen {
 			i, number[k] = len(out), len(out)
-			out = append(out, Cause{Field: k.field, Now: k.now, Behind: k.behind})
+			out = append(out, Cause{Field: k.field, Current: k.now, Precondition: k.behind})
 		}
 		out[i].Findings = append(out[i].Findings, f)
 	}
@@ -47,7 +47,7 @@ func Causes(findings []Finding) []Cause {
 // limit is 0. A BadOutcome has severity 0.
 func (f Finding) Severity() float64 {
 	worst := 0.0
-	for _, h := range f.Harms {
+	for _, h := range f.Violations {
 		if h.Limit > 0 {
 			worst = max(worst, h.Worst/h.Limit)
 		} else {
@@ -58,35 +58,37 @@ func (f Finding) Severity() float64 {
 }
 
 // WorkloadCount is the number of workloads that share a value, such as a location or a fix.
-type Count struct {
+type WorkloadCount struct {
 	Of       string
 	Rollouts int
 }
 
 // Locations returns the lines to fix, each with its number of workloads.
-func (c Cause) Places() []Count { return c.tally(func(f Finding) string { return f.Decided.String() }) }
+func (c Cause) Locations() []WorkloadCount {
+	return c.tally(func(f Finding) string { return f.FixLocation.String() })
+}
 
 // Edits returns the suggested fixes, each with its number of workloads.
-func (c Cause) Edits() []Count {
+func (c Cause) Edits() []WorkloadCount {
 	return c.tally(func(f Finding) string {
 		if f.Edit == nil {
 			return "none is known"
 		}
-		return f.Edit.Do
+		return f.Edit.Instruction
 	})
 }
 
 // tally counts workloads by a property of their findings, in descending order.
-func (c Cause) tally(of func(Finding) string) []Count {
+func (c Cause) tally(of func(Finding) string) []WorkloadCount {
 	type pair struct {
-		rollout Rollout
+		rollout WorkloadRef
 		of      string
 	}
 	seen := map[pair]bool{}
 	number := map[string]int{}
-	var out []Count
+	var out []WorkloadCount
 	for _, f := range c.Findings {
-		p := pair{f.Of(), of(f)}
+		p := pair{f.Workload(), of(f)}
 		if seen[p] {
 			continue
 		}
@@ -94,27 +96,27 @@ func (c Cause) tally(of func(Finding) string) []Count {
 		i, known := number[p.of]
 		if !known {
 			i, number[p.of] = len(out), len(out)
-			out = append(out, Count{Of: p.of})
+			out = append(out, WorkloadCount{Of: p.of})
 		}
 		out[i].Rollouts++
 	}
-	slices.SortStableFunc(out, func(a, b Count) int { return cmp.Compare(b.Rollouts, a.Rollouts) })
+	slices.SortStableFunc(out, func(a, b WorkloadCount) int { return cmp.Compare(b.Rollouts, a.Rollouts) })
 	return out
 }
 
 // NumWorkloads returns the number of affected workloads.
-func (c Cause) Rollouts() int { return c.tally(func(Finding) string { return "" })[0].Rollouts }
+func (c Cause) NumWorkloads() int { return c.tally(func(Finding) string { return "" })[0].Rollouts }
 
 // Kind returns the Kubernetes kind of the affected workloads.
 func (c Cause) Kind() string { return cmp.Or(c.Findings[0].Kind, "Rollout") }
 
 // WorstPerRule returns the worst finding of each rule.
-func (c Cause) Situations() []Finding {
+func (c Cause) WorstPerRule() []Finding {
 	seen := map[string]bool{}
 	var out []Finding
 	for _, f := range c.Findings {
-		if !seen[f.Situation] {
-			seen[f.Situation] = true
+		if !seen[f.Rule] {
+			seen[f.Rule] = true
 			out = append(out, f)
 		}
 	}
@@ -122,7 +124,7 @@ func (c Cause) Situations() []Finding {
 }
 
 // Reproducible returns the worst finding that has a command to reproduce it, or nil.
-func (c Cause) Proof() *Finding {
+func (c Cause) Reproducible() *Finding {
 	for i := range c.Findings {
 		if len(c.Findings[i].Run) > 0 {
 			return &c.Findings[i]

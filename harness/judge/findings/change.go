@@ -4,47 +4,47 @@ import "slices"
 
 // ReportDiff is the difference between two reports, for two revisions of the manifests or two
 // controller versions.
-type Change struct {
+type ReportDiff struct {
 	// From and To name the old and the new revision or version.
 	From string `json:"from"`
 	To   string `json:"to"`
 	// Added lists the new or worse findings, and Resolved those that no longer occur.
-	Come []Finding `json:"come"`
-	Gone []Finding `json:"gone"`
+	Added    []Finding `json:"come"`
+	Resolved []Finding `json:"gone"`
 	// Edited lists the Rollouts whose manifests changed.
-	Edited []Edited `json:"edited,omitempty"`
+	Edited []EditedRollouts `json:"edited,omitempty"`
 	// UpgradeEffects lists the Rollouts that the controller upgrade itself changes.
-	Touched []Touched `json:"touched,omitempty"`
+	UpgradeEffects []UpgradeEffect `json:"touched,omitempty"`
 }
 
 // EditedRollouts is a group of Rollouts with identical manifest changes.
-type Edited struct {
-	Rollouts []Rollout `json:"rollouts"`
-	Fields   []Field   `json:"fields"`
+type EditedRollouts struct {
+	Rollouts []WorkloadRef `json:"rollouts"`
+	Fields   []FieldChange `json:"fields"`
 	// AffectsFindings reports whether the edit changes the result of any rule.
-	Matters bool `json:"matters"`
+	AffectsFindings bool `json:"matters"`
 }
 
 // FieldChange holds the old and new value of a field. An absent value is "".
-type Field struct {
+type FieldChange struct {
 	Path string `json:"path"`
-	Was  string `json:"was"`
-	Is   string `json:"is"`
+	Old  string `json:"was"`
+	New  string `json:"is"`
 }
 
 // UpgradeEffect is a change that a controller upgrade makes to a group of unedited Rollouts.
-type Touched struct {
-	Rollouts []Rollout `json:"rollouts"`
-	Effect   string    `json:"effect"`
-	Why      string    `json:"why"`
+type UpgradeEffect struct {
+	Rollouts []WorkloadRef `json:"rollouts"`
+	Effect   string        `json:"effect"`
+	Why      string        `json:"why"`
 	// Disruptive reports whether pods are replaced or traffic shifts.
-	Disturbs bool `json:"disturbs"`
+	Disruptive bool `json:"disturbs"`
 }
 
 // NumDisrupted returns the number of Rollouts whose pods or traffic the upgrade disrupts.
-func (c *Change) Disturbed() (rollouts int) {
-	for _, t := range c.Touched {
-		if t.Disturbs {
+func (c *ReportDiff) NumDisrupted() (rollouts int) {
+	for _, t := range c.UpgradeEffects {
+		if t.Disruptive {
 			rollouts += len(t.Rollouts)
 		}
 	}
@@ -52,18 +52,18 @@ func (c *Change) Disturbed() (rollouts int) {
 }
 
 // key identifies a finding across reports. It omits the line number, because lines move.
-type key struct{ situation, rollout, file, end string }
+type key struct{ rule, rollout, file, end string }
 
 func (f Finding) key() key {
-	k := key{f.Situation, f.Rollout, f.Manifest.File, ""}
-	if f.Situation == Unchecked {
-		k.end = f.Harms[0].End
+	k := key{f.Rule, f.Rollout, f.Manifest.File, ""}
+	if f.Rule == Unchecked {
+		k.end = f.Violations[0].BadOutcome
 	}
 	return k
 }
 
 // NewOrWorse returns the findings that are absent from others or less severe there.
-func New(findings, others []Finding) []Finding {
+func NewOrWorse(findings, others []Finding) []Finding {
 	worst := map[key]float64{}
 	for _, f := range others {
 		worst[f.key()] = max(worst[f.key()], f.Severity())
@@ -77,8 +77,8 @@ func New(findings, others []Finding) []Finding {
 // Compare sets r.Change to the difference between the older report was and r.
 func (r *Report) Compare(was *Report, from, to string) {
 	now, then := slices.Concat(r.Findings, r.Accepted), slices.Concat(was.Findings, was.Accepted)
-	r.Change = &Change{From: from, To: to, Come: New(r.Findings, then), Gone: New(then, now)}
-	r.Change.Gone = slices.DeleteFunc(r.Change.Gone, func(f Finding) bool { // a finding that only became milder is not resolved
+	r.Change = &ReportDiff{From: from, To: to, Added: NewOrWorse(r.Findings, then), Resolved: NewOrWorse(then, now)}
+	r.Change.Resolved = slices.DeleteFunc(r.Change.Resolved, func(f Finding) bool { // a finding that only became milder is not resolved
 		return slices.ContainsFunc(now, func(other Finding) bool { return other.key() == f.key() })
 	})
 }
@@ -86,7 +86,7 @@ func (r *Report) Compare(was *Report, from, to string) {
 // AcceptKnown accepts the findings that others contains with at least the same severity.
 func (r *Report) AcceptKnown(others []Finding, reason string) {
 	fresh := map[key]bool{}
-	for _, f := range New(r.Findings, others) {
+	for _, f := range NewOrWorse(r.Findings, others) {
 		fresh[f.key()] = true
 	}
 	r.Accept(func(f Finding) string {

@@ -9,50 +9,50 @@ import (
 )
 
 // Location is a line in a file. Lines are numbered from 1.
-type Place struct {
+type Location struct {
 	File string `json:"file"`
 	Line int    `json:"line"`
 }
 
-func (p Place) String() string { return fmt.Sprintf("%s:%d", p.File, p.Line) }
+func (p Location) String() string { return fmt.Sprintf("%s:%d", p.File, p.Line) }
 
 // Finding reports that one workload violates one rule.
 type Finding struct {
 	// Rule is the rule's ID, and When describes the event that the rule simulates.
-	Situation string `json:"situation"`
-	When      string `json:"when"`
+	Rule string `json:"situation"`
+	When string `json:"when"`
 	// Kind is the workload's kind. It is empty for a Rollout.
 	Kind string `json:"kind,omitempty"`
 	// Rollout is the workload's "namespace/name", prefixed with Kind if that is set.
-	Rollout  string `json:"rollout"`
-	Manifest Place  `json:"manifest"`
-	Harms    []Harm `json:"harms"`
+	Rollout    string      `json:"rollout"`
+	Manifest   Location    `json:"manifest"`
+	Violations []Violation `json:"harms"`
 	// Replicas is the replica count at which the violations occur.
 	Replicas int `json:"replicas,omitempty"`
 	// MaxSafeReplicas is the highest count such that all counts from 1 up to it are safe.
-	SafeTo int `json:"safeUpToReplicas"`
+	MaxSafeReplicas int `json:"safeUpToReplicas"`
 	// Edit is the smallest fix, or nil if none is known.
 	Edit *Edit `json:"edit,omitempty"`
 	// FixLocation is the line to edit, or the start of the manifest if no fix is known. Shared
 	// reports that other releases inherit the same line.
-	Decided Place `json:"decided"`
-	Shared  bool  `json:"shared,omitempty"`
+	FixLocation Location `json:"decided"`
+	Shared      bool     `json:"shared,omitempty"`
 	// Run holds the reckon arguments that reproduce the finding on the real controller.
 	Run []string `json:"run,omitempty"`
 	// Precondition is a manifest change that the finding depends on. If it is set, the workload is
 	// not affected yet.
-	Behind string `json:"behind,omitempty"`
+	Precondition string `json:"behind,omitempty"`
 	// AcceptReason is the user's reason for accepting the finding.
-	Accepted string `json:"accepted,omitempty"`
+	AcceptReason string `json:"accepted,omitempty"`
 	// AcceptAnnotation is the value of the workload's reckon.dev/accept annotation.
-	Accepts string `json:"-"`
+	AcceptAnnotation string `json:"-"`
 }
 
 // Command returns the shell command that reproduces the finding, or "" if there is none.
-func (f Finding) Command() string { return strings.Join(f.Words(), " ") }
+func (f Finding) Command() string { return strings.Join(f.CommandWords(), " ") }
 
 // CommandWords returns the words of Command, quoted where needed.
-func (f Finding) Words() []string {
+func (f Finding) CommandWords() []string {
 	var out []string
 	for i, word := range f.Run {
 		if i == 0 {
@@ -90,21 +90,21 @@ var unprintable = regexp.MustCompile(`[\p{Cc}\p{Cf}\x{FFFD}]|::|##`)
 var plain = regexp.MustCompile(`^[A-Za-z0-9_./:=@%+,-][A-Za-z0-9_./:=@%+,#-]*$`)
 
 // Violation is either a guard above its limit or a bad final state (BadOutcome).
-type Harm struct {
-	Guard string  `json:"guard,omitempty"`
-	Worst float64 `json:"worst,omitempty"`
-	Limit float64 `json:"limit,omitempty"`
-	End   string  `json:"end,omitempty"`
+type Violation struct {
+	Guard      string  `json:"guard,omitempty"`
+	Worst      float64 `json:"worst,omitempty"`
+	Limit      float64 `json:"limit,omitempty"`
+	BadOutcome string  `json:"end,omitempty"`
 	// Claim is the claim value that shows BadOutcome in a run: "final-promoted is 0".
 	Claim string `json:"claim,omitempty"`
 }
 
-func (h Harm) String() string {
+func (h Violation) String() string {
 	if h.Claim != "" {
-		return fmt.Sprintf("%s (%s)", h.End, h.Claim)
+		return fmt.Sprintf("%s (%s)", h.BadOutcome, h.Claim)
 	}
 	if h.Guard == "" {
-		return h.End
+		return h.BadOutcome
 	}
 	return fmt.Sprintf("%s %.4g, limit %.4g", h.Guard, h.Worst, h.Limit)
 }
@@ -112,10 +112,10 @@ func (h Harm) String() string {
 // Edit is a suggested change to one field of a manifest.
 type Edit struct {
 	// Field is a path such as "spec.strategy.canary.steps", and Current is its value.
-	Field string `json:"field"`
-	Now   string `json:"now"`
+	Field   string `json:"field"`
+	Current string `json:"now"`
 	// At is the offending element of Field: "spec.strategy.canary.steps[2]".
 	At string `json:"at"`
 	// Instruction describes the change to the user.
-	Do string `json:"do"`
+	Instruction string `json:"do"`
 }

@@ -9,17 +9,17 @@ import (
 )
 
 // newFinding returns an overload finding with the given worst value and a limit of 1.
-func found(situation, rollout, file string, worst float64) Finding {
+func newFinding(rule, rollout, file string, worst float64) Finding {
 	return Finding{
-		Situation: situation, Rollout: rollout, Manifest: Place{file, 1}, Decided: Place{file, 7}, Harms: []Harm{{Guard: "overload", Worst: worst, Limit: 1}},
-		Edit: &Edit{Field: "spec.strategy.canary.steps", Now: "[100]", Do: "delete setWeight 100"},
+		Rule: rule, Rollout: rollout, Manifest: Location{file, 1}, FixLocation: Location{file, 7}, Violations: []Violation{{Guard: "overload", Worst: worst, Limit: 1}},
+		Edit: &Edit{Field: "spec.strategy.canary.steps", Current: "[100]", Instruction: "delete setWeight 100"},
 	}
 }
 
 func names(all []Finding) string {
 	var out []string
 	for _, f := range all {
-		out = append(out, f.Situation+" "+f.Rollout)
+		out = append(out, f.Rule+" "+f.Rollout)
 	}
 	return strings.Join(out, ", ")
 }
@@ -42,15 +42,15 @@ func TestAReasonAcceptsFindings(t *testing.T) {
 		"an annotation in a file":    {"", "reckon.dev/accept: 'rollback: x'", "", "", ""},
 		"a word in the middle of it": {"", "# see reckon.dev/accept for more", "", "", ""},
 	} {
-		f := found("rollback", "shop/pay", "pay.yaml", 3)
-		f.Accepts, f.Decided.File = c.annotation, "base.yaml"
+		f := newFinding("rollback", "shop/pay", "pay.yaml", 3)
+		f.AcceptAnnotation, f.FixLocation.File = c.annotation, "base.yaml"
 		r := &Report{Findings: []Finding{f}}
-		r.AcceptStated([]string{"rollback", "abort"}, func(file string) string {
+		r.AcceptAnnotated([]string{"rollback", "abort"}, func(file string) string {
 			return map[string]string{"pay.yaml": c.manifest, "base.yaml": c.decider}[file]
 		})
 		got := ""
 		if len(r.Accepted) > 0 {
-			got = r.Accepted[0].Accepted
+			got = r.Accepted[0].AcceptReason
 		}
 		if got != c.accepted || len(r.Findings)+len(r.Accepted) != 1 {
 			t.Errorf("%s: accepted for %q, want %q", name, got, c.accepted)
@@ -61,14 +61,14 @@ func TestAReasonAcceptsFindings(t *testing.T) {
 	}
 }
 
-func TestOnlyWhatIsNewOrWorseFailsBesideABaseline(t *testing.T) {
+func TestBaselineFailsOnlyNewOrWorseFindings(t *testing.T) {
 	t.Parallel()
-	known := []Finding{found("rollback", "shop/pay", "pay.yaml", 3), found("rollback", "shop/cart", "cart.yaml", 3), found("abort", "shop/gone", "gone.yaml", 3)}
+	known := []Finding{newFinding("rollback", "shop/pay", "pay.yaml", 3), newFinding("rollback", "shop/cart", "cart.yaml", 3), newFinding("abort", "shop/gone", "gone.yaml", 3)}
 	r := &Report{Findings: []Finding{
-		found("rollback", "shop/pay", "pay.yaml", 3), found("rollback", "shop/cart", "cart.yaml", 4), found("abort", "shop/pay", "pay.yaml", 2),
-		found("rollback", "shop/pay", "stage/pay.yaml", 3),
+		newFinding("rollback", "shop/pay", "pay.yaml", 3), newFinding("rollback", "shop/cart", "cart.yaml", 4), newFinding("abort", "shop/pay", "pay.yaml", 2),
+		newFinding("rollback", "shop/pay", "stage/pay.yaml", 3),
 	}}
-	r.Findings[0].Decided.Line = 70 // lines move
+	r.Findings[0].FixLocation.Line = 70 // lines move
 	was := &Report{Findings: known}
 	now := &Report{Findings: slices.Clone(r.Findings)}
 	r.AcceptKnown(known, "known")
@@ -76,53 +76,53 @@ func TestOnlyWhatIsNewOrWorseFailsBesideABaseline(t *testing.T) {
 		t.Errorf("left are %s, want %s", got, want)
 	}
 	now.Compare(was, "main", "here")
-	if names(now.Change.Come) != names(r.Findings) || names(now.Change.Gone) != "abort shop/gone" {
-		t.Errorf("came %s, went %s", names(now.Change.Come), names(now.Change.Gone))
+	if names(now.Change.Added) != names(r.Findings) || names(now.Change.Resolved) != "abort shop/gone" {
+		t.Errorf("came %s, went %s", names(now.Change.Added), names(now.Change.Resolved))
 	}
 }
 
-func TestCausesAreWhatOneEditMends(t *testing.T) {
+func TestGroupByCause(t *testing.T) {
 	t.Parallel()
 	var all []Finding
 	for i := range 5 {
-		f := found("rollback", fmt.Sprint("shop/", i), "base.yaml", float64(i))
+		f := newFinding("rollback", fmt.Sprint("shop/", i), "base.yaml", float64(i))
 		f.Manifest.File = fmt.Sprint(i, ".yaml")
 		aborted := f
-		aborted.Situation = "abort"
+		aborted.Rule = "abort"
 		all = append(all, f, aborted)
 	}
-	other := found("size", "shop/0", "0.yaml", 0)
-	other.Edit = &Edit{Field: "spec.strategy.canary.minPodsPerReplicaSet", Now: "2", Do: "make it 1"}
-	causes := Causes(append(all, other))
-	if len(causes) != 2 || causes[0].Rollouts() != 5 || len(causes[0].Situations()) != 2 || causes[0].Findings[0].Rollout != "shop/4" {
+	other := newFinding("size", "shop/0", "0.yaml", 0)
+	other.Edit = &Edit{Field: "spec.strategy.canary.minPodsPerReplicaSet", Current: "2", Instruction: "make it 1"}
+	causes := GroupByCause(append(all, other))
+	if len(causes) != 2 || causes[0].NumWorkloads() != 5 || len(causes[0].WorstPerRule()) != 2 || causes[0].Findings[0].Rollout != "shop/4" {
 		t.Errorf("%+v", causes)
 	}
-	if want := []Count{{"base.yaml:7", 5}}; !reflect.DeepEqual(causes[0].Places(), want) {
-		t.Errorf("places %v, want %v", causes[0].Places(), want)
+	if want := []WorkloadCount{{"base.yaml:7", 5}}; !reflect.DeepEqual(causes[0].Locations(), want) {
+		t.Errorf("places %v, want %v", causes[0].Locations(), want)
 	}
-	if alerts := Alerts(all); len(alerts) != 2 || len(alerts[0].Findings) != 5 {
+	if alerts := GroupByLine(all); len(alerts) != 2 || len(alerts[0].Findings) != 5 {
 		t.Errorf("%d alerts", len(alerts))
 	}
 }
 
 // If a fingerprint changed with an unrelated edit, code scanning would open a new alert.
-func TestFingerprintsOutliveEdits(t *testing.T) {
+func TestFingerprintsSurviveEdits(t *testing.T) {
 	t.Parallel()
 	of := func(change func(*Finding)) string {
-		f := found("rollback", "shop/pay", "pay.yaml", 3)
+		f := newFinding("rollback", "shop/pay", "pay.yaml", 3)
 		change(&f)
-		return Alerts([]Finding{f})[0].Fingerprint()
+		return GroupByLine([]Finding{f})[0].Fingerprint()
 	}
 	same := of(func(*Finding) {})
 	for name, c := range map[string]struct {
 		change func(*Finding)
 		same   bool
 	}{
-		"the line moved":    {func(f *Finding) { f.Decided.Line = 70 }, true},
-		"it got worse":      {func(f *Finding) { f.Harms[0].Worst = 30 }, true},
+		"the line moved":    {func(f *Finding) { f.FixLocation.Line = 70 }, true},
+		"it got worse":      {func(f *Finding) { f.Violations[0].Worst = 30 }, true},
 		"another Rollout":   {func(f *Finding) { f.Rollout = "shop/cart" }, false},
-		"another situation": {func(f *Finding) { f.Situation = "abort" }, false},
-		"another file":      {func(f *Finding) { f.Decided.File = "b.yaml" }, false},
+		"another situation": {func(f *Finding) { f.Rule = "abort" }, false},
+		"another file":      {func(f *Finding) { f.FixLocation.File = "b.yaml" }, false},
 	} {
 		if got := of(c.change); (got == same) != c.same {
 			t.Errorf("%s: %s beside %s", name, got, same)
@@ -136,7 +136,7 @@ func TestFingerprintsOutliveEdits(t *testing.T) {
 	}
 }
 
-func TestCommandsAreWhatAShellTakes(t *testing.T) {
+func TestCommandsAreShellQuoted(t *testing.T) {
 	t.Parallel()
 	f := Finding{Run: []string{"run", "rollout", "--rollout", "a b.yaml#pay", "--set", "script=[update, abort]", "--set", "x=it's", "--set", "replicas=3"}}
 	if got, want := f.Command(), `reckon run rollout --rollout 'a b.yaml#pay' --set 'script=[update, abort]' --set 'x=it'\''s' --set replicas=3`; got != want {

@@ -7,18 +7,18 @@ type Report struct {
 	// Version is the Argo Rollouts version.
 	Version string `json:"version"`
 	// Rollouts lists all Rollouts in the manifests.
-	Rollouts []Rollout `json:"rollouts"`
+	Rollouts []WorkloadRef `json:"rollouts"`
 	// Workloads lists all Deployments and StatefulSets.
-	Workloads []Rollout `json:"workloads,omitempty"`
+	Workloads []WorkloadRef `json:"workloads,omitempty"`
 	// Findings lists the violations and the objects that could not be checked.
 	Findings []Finding `json:"findings"`
 	// Accepted lists the findings that the user has accepted.
 	Accepted []Finding `json:"accepted,omitempty"`
 	// Advisories are findings that do not fail the check. They either have a Precondition or cannot
 	// be fixed by editing the workload.
-	Aside []Finding `json:"aside,omitempty"`
+	Advisories []Finding `json:"aside,omitempty"`
 	// Skipped lists the rules whose scenarios do not support some Rollouts.
-	Unasked []Unasked `json:"unasked,omitempty"`
+	Skipped []SkippedRule `json:"unasked,omitempty"`
 	// Guards describes what each violated guard measures, by guard ID.
 	Guards map[string]string `json:"guards,omitempty"`
 	// Notes are additional remarks for the reader.
@@ -29,17 +29,17 @@ type Report struct {
 	// Warnings are unknown and duplicated fields. They do not fail the check.
 	Warnings []Warning `json:"warnings,omitempty"`
 	// Change is the difference from another revision or version, or nil if none was compared.
-	Change *Change `json:"change,omitempty"`
+	Change *ReportDiff `json:"change,omitempty"`
 }
 
 // Warning is a remark about one line of a file.
 type Warning struct {
-	Place Place  `json:"place"`
-	Text  string `json:"text"`
+	Location Location `json:"place"`
+	Text     string   `json:"text"`
 }
 
 // AddCaveats adds notes that limit the verdict, and skips those that the report already has.
-func (r *Report) AddCaveats(at Place, texts ...string) {
+func (r *Report) AddCaveats(at Location, texts ...string) {
 	for _, text := range texts {
 		if caveat := (Warning{at, text}); !slices.Contains(r.Caveats, caveat) {
 			r.Caveats, r.Notes = append(r.Caveats, caveat), append(r.Notes, text)
@@ -51,22 +51,22 @@ func (r *Report) AddCaveats(at Place, texts ...string) {
 func (r *Report) AllNotes() []string {
 	var out []string
 	for _, w := range r.Warnings {
-		out = append(out, w.Place.String()+": "+w.Text)
+		out = append(out, w.Location.String()+": "+w.Text)
 	}
 	return append(out, r.Notes...)
 }
 
 // WorkloadRef identifies a checked workload and its manifest.
-type Rollout struct {
-	Name     string `json:"name"`
-	Manifest Place  `json:"manifest"`
+type WorkloadRef struct {
+	Name     string   `json:"name"`
+	Manifest Location `json:"manifest"`
 }
 
 // SkippedRule is a rule that could not be evaluated for some Rollouts.
-type Unasked struct {
-	Situation string `json:"situation"`
-	When      string `json:"when"`
-	Rollouts  int    `json:"rollouts"`
+type SkippedRule struct {
+	Rule     string `json:"situation"`
+	When     string `json:"when"`
+	Rollouts int    `json:"rollouts"`
 	// Why gives the reason for one of those Rollouts.
 	Why string `json:"why"`
 }
@@ -76,24 +76,24 @@ const Unchecked = "unchecked"
 
 // Counts returns the number of unsafe workloads and of objects that could not be checked.
 func (r *Report) Counts() (unsafe, unchecked int) {
-	seen := map[Rollout]bool{}
+	seen := map[WorkloadRef]bool{}
 	for _, f := range r.Findings {
-		if f.Situation == Unchecked {
+		if f.Rule == Unchecked {
 			unchecked++
 		} else {
-			seen[f.Of()] = true
+			seen[f.Workload()] = true
 		}
 	}
 	return len(seen), unchecked
 }
 
 // Workload returns the workload that the finding is about.
-func (f Finding) Of() Rollout { return Rollout{f.Rollout, f.Manifest} }
+func (f Finding) Workload() WorkloadRef { return WorkloadRef{f.Rollout, f.Manifest} }
 
 // Accept moves each finding for which reason returns a non-empty string to r.Accepted.
 func (r *Report) Accept(reason func(Finding) string) {
 	r.Findings = slices.DeleteFunc(r.Findings, func(f Finding) bool {
-		if f.Accepted = reason(f); f.Accepted == "" {
+		if f.AcceptReason = reason(f); f.AcceptReason == "" {
 			return false
 		}
 		r.Accepted = append(r.Accepted, f)
@@ -104,7 +104,7 @@ func (r *Report) Accept(reason func(Finding) string) {
 // Failing returns the findings that fail the check. After Compare, only new or worse ones do.
 func (r *Report) Failing() []Finding {
 	if r.Change != nil {
-		return r.Change.Come
+		return r.Change.Added
 	}
 	return r.Findings
 }

@@ -21,13 +21,13 @@ type Class string
 // The classes, from worst to best.
 const (
 	// UnpredictedChange means that behaviour changed in a way that the models do not predict.
-	Unknown Class = "changed, unknown"
+	UnpredictedChange Class = "changed, unknown"
 	// GuardRegression means that the new version breaks a guard, with a worse value than before.
-	Worse Class = "guard got worse"
+	GuardRegression Class = "guard got worse"
 	// Inconclusive means that the runs disagree or are missing.
-	Unsettled Class = "inconclusive"
+	Inconclusive Class = "inconclusive"
 	// PredictedChange means that behaviour changed as the models of both versions predict.
-	Known Class = "changed, known"
+	PredictedChange Class = "changed, known"
 	// Unchanged means that both versions behaved the same.
 	Unchanged Class = "unchanged"
 )
@@ -40,7 +40,7 @@ type Decision struct {
 	New       string `json:"new"`
 	// Outcome is pass, fail or inconclusive.
 	Outcome judge.Outcome `json:"outcome"`
-	Cells   []Cell        `json:"cells"`
+	Cells   []CellResult  `json:"cells"`
 	// Notes name the versions that the models do not cover.
 	Notes []string `json:"notes,omitempty"`
 	// Comparison holds the underlying differences. Its cells correspond, in order, to the paired
@@ -49,42 +49,42 @@ type Decision struct {
 }
 
 // CellResult is the classification of one cell.
-type Cell struct {
-	compare.Name
+type CellResult struct {
+	compare.CellID
 	Class   Class    `json:"class"`
 	Reasons []string `json:"reasons,omitempty"`
 	// RepetitionsNeeded estimates how many runs per side would settle an inconclusive cell. It is 0
 	// if the cell is conclusive or more runs would not help.
-	Repeat int `json:"repeat,omitempty"`
+	RepetitionsNeeded int `json:"repeat,omitempty"`
 	// Details holds the claim tables of an unpaired run, such as the outcome for each object.
 	Details []judge.Table `json:"details,omitempty"`
 	// PairIndex is the cell's index in Decision.Comparison, or -1 if it is unpaired.
-	Pair int `json:"pair"`
+	PairIndex int `json:"pair"`
 	// Verdicts holds the verdicts of the runs with the new version.
 	Verdicts []judge.Verdict `json:"-"`
 }
 
 // Fails reports whether the class blocks the upgrade.
-func (c Class) Fails() bool { return c == Unknown || c == Worse }
+func (c Class) Fails() bool { return c == UnpredictedChange || c == GuardRegression }
 
 // Decide classifies every cell of a comparison that has the old version on side A. swaps are the
 // verdicts of runs that upgraded the component in place. Those are unpaired and are classified by
 // their own verdicts.
 func Decide(component, from, to string, c compare.Comparison, swaps []judge.Verdict) Decision {
-	d := Decision{Format: Format, Component: component, Old: from, New: to, Comparison: c, Cells: []Cell{}}
+	d := Decision{Format: Format, Component: component, Old: from, New: to, Comparison: c, Cells: []CellResult{}}
 	for i, cell := range c.Cells {
-		d.Cells = append(d.Cells, class(i, cell, c.Alpha))
+		d.Cells = append(d.Cells, classifyPair(i, cell, c.Alpha))
 	}
 	for _, alone := range []struct {
 		side  string
-		names []compare.Name
+		names []compare.CellID
 	}{{from, c.OnlyB}, {to, c.OnlyA}} {
 		for _, n := range alone.names {
-			d.Cells = append(d.Cells, Cell{Name: n, Class: Unsettled, Reasons: []string{"there is no run of it with " + alone.side}, Repeat: 1, Pair: -1})
+			d.Cells = append(d.Cells, CellResult{CellID: n, Class: Inconclusive, Reasons: []string{"there is no run of it with " + alone.side}, RepetitionsNeeded: 1, PairIndex: -1})
 		}
 	}
 	for _, v := range swaps {
-		d.Cells = append(d.Cells, swap(v))
+		d.Cells = append(d.Cells, classifyUpgrade(v))
 	}
 	d.Outcome = outcome(d.Cells)
 	return d
@@ -92,27 +92,27 @@ func Decide(component, from, to string, c compare.Comparison, swaps []judge.Verd
 
 // outcome combines the cells' classes. A failure takes precedence over an inconclusive cell, and a
 // gate without cells is inconclusive.
-func outcome(cells []Cell) judge.Outcome {
+func outcome(cells []CellResult) judge.Outcome {
 	has := func(which func(Class) bool) bool {
-		return slices.ContainsFunc(cells, func(c Cell) bool { return which(c.Class) })
+		return slices.ContainsFunc(cells, func(c CellResult) bool { return which(c.Class) })
 	}
 	switch {
 	case has(Class.Fails):
 		return judge.Fail
-	case len(cells) == 0, has(func(c Class) bool { return c == Unsettled }):
+	case len(cells) == 0, has(func(c Class) bool { return c == Inconclusive }):
 		return judge.Undecided
 	}
 	return judge.Pass
 }
 
 // classifyUpgrade classifies an in-place upgrade run by its verdict.
-func swap(v judge.Verdict) Cell {
-	out := Cell{Name: compare.Name{Scenario: v.Scenario, Cell: v.Cell, Provider: v.Cluster.Provider}, Class: Unchanged, Reasons: v.Reasons, Pair: -1, Verdicts: []judge.Verdict{v}}
+func classifyUpgrade(v judge.Verdict) CellResult {
+	out := CellResult{CellID: compare.CellID{Scenario: v.Scenario, Cell: v.Cell, Provider: v.Cluster.Provider}, Class: Unchanged, Reasons: v.Reasons, PairIndex: -1, Verdicts: []judge.Verdict{v}}
 	switch v.Outcome {
 	case judge.Fail:
-		out.Class = Unknown
+		out.Class = UnpredictedChange
 	case judge.Undecided, judge.Invalid:
-		out.Class, out.Repeat = Unsettled, 1
+		out.Class, out.RepetitionsNeeded = Inconclusive, 1
 	}
 	var found []string
 	for _, c := range v.Claims {
@@ -126,11 +126,11 @@ func swap(v judge.Verdict) Cell {
 	}
 	for _, g := range v.Guards {
 		if g.Status == judge.Broken {
-			out.Class = Worse
+			out.Class = GuardRegression
 			out.Reasons = append(out.Reasons, fmt.Sprintf("guard %s: %s", g.ID, g.Why))
 		}
 	}
-	out.Reasons = withFound(out.Reasons, found)
+	out.Reasons = mergeSummaries(out.Reasons, found)
 	// Put per-object tables before plain lists, such as the list of unreadable objects.
 	slices.SortStableFunc(out.Details, func(a, b judge.Table) int { return len(b.Head) - len(a.Head) })
 	return out
@@ -138,7 +138,7 @@ func swap(v judge.Verdict) Cell {
 
 // mergeSummaries appends the claims' summaries to the first reason. The report's table shows only
 // that reason, and the class alone does not show how many objects were tested.
-func withFound(reasons, found []string) []string {
+func mergeSummaries(reasons, found []string) []string {
 	if len(reasons) > 0 {
 		found = append([]string{reasons[0]}, found...)
 		reasons = reasons[1:]
@@ -150,35 +150,37 @@ func withFound(reasons, found []string) []string {
 }
 
 // classifyPair classifies a pair of cells by its differences and its unreliable results.
-func class(i int, c compare.Cell, alpha float64) Cell {
-	out := Cell{Name: c.Name, Class: Unchanged, Pair: i, Verdicts: c.B.Verdicts}
+func classifyPair(i int, c compare.CellPair, alpha float64) CellResult {
+	out := CellResult{CellID: c.CellID, Class: Unchanged, PairIndex: i, Verdicts: c.B.Verdicts}
 	if c.Missing != "" {
-		out.Class, out.Repeat, out.Reasons = Unsettled, 1, []string{c.Missing}
+		out.Class, out.RepetitionsNeeded, out.Reasons = Inconclusive, 1, []string{c.Missing}
 		return out
 	}
 	for _, d := range c.Differences {
-		out.worst(of(d))
-		if of(d).Fails() {
-			out.Reasons = append(out.Reasons, why(d))
+		out.escalate(classifyDifference(d))
+		if classifyDifference(d).Fails() {
+			out.Reasons = append(out.Reasons, describeFailure(d))
 		}
 	}
 	if out.Class.Fails() {
 		return out
 	}
 	for _, v := range c.Varies {
-		if v.Unsure {
-			out.worst(Unsettled)
+		if v.Unreliable {
+			out.escalate(Inconclusive)
 			out.Reasons = append(out.Reasons, fmt.Sprintf("%s %s in %s: %s", v.Kind, v.Of, v.Side, v.What))
-			out.Repeat = max(out.Repeat, repeat(v, c, alpha))
+			out.RepetitionsNeeded = max(out.RepetitionsNeeded, repetitionsNeeded(v, c, alpha))
 		}
 	}
 	return out
 }
 
 // order returns the classes from worst to best.
-func order() []Class { return []Class{Unknown, Worse, Unsettled, Known, Unchanged} }
+func order() []Class {
+	return []Class{UnpredictedChange, GuardRegression, Inconclusive, PredictedChange, Unchanged}
+}
 
-func (c *Cell) worst(other Class) {
+func (c *CellResult) escalate(other Class) {
 	if slices.Index(order(), other) < slices.Index(order(), c.Class) {
 		c.Class = other
 	}
@@ -187,23 +189,23 @@ func (c *Cell) worst(other Class) {
 // classifyDifference returns the class that d alone would give its cell. Durations depend on the
 // host, so they are reported but do not affect the class. A guard that changed but is still safe is
 // treated like any other change.
-func of(d compare.Difference) Class {
+func classifyDifference(d compare.Difference) Class {
 	switch {
-	case d.Timing():
+	case d.IsTiming():
 		return Unchanged
 	case !d.Known:
-		return Unknown
+		return UnpredictedChange
 	case d.Kind == compare.Guard && d.Worse && d.B.Result != string(judge.Held):
-		return Worse
+		return GuardRegression
 	}
-	return Known
+	return PredictedChange
 }
 
 // describeFailure describes a blocking difference in one line.
-func why(d compare.Difference) string {
+func describeFailure(d compare.Difference) string {
 	text := fmt.Sprintf("%s %s: %s with the old version, %s with the new one", d.Kind, d.Of, d.A.Observed, d.B.Observed)
 	switch {
-	case of(d) == Worse:
+	case classifyDifference(d) == GuardRegression:
 		return text + ", as their models predict, and unsafe"
 	case d.B.Result == string(judge.Broken) && d.B.Predicted != "":
 		return text + ", where its model predicts " + d.B.Predicted
@@ -214,9 +216,9 @@ func why(d compare.Difference) string {
 }
 
 // repetitionsNeeded estimates how many runs per side would settle a varying result.
-func repeat(v compare.Varied, c compare.Cell, alpha float64) int {
+func repetitionsNeeded(v compare.Variation, c compare.CellPair, alpha float64) int {
 	if v.Held != nil {
-		return stats.EnoughFor(v.Held[0].K, v.Held[0].N, v.Held[1].K, v.Held[1].N, alpha)
+		return stats.SampleSizeToDetect(v.Held[0].K, v.Held[0].N, v.Held[1].K, v.Held[1].N, alpha)
 	}
 	flawed := 0 // these runs must be repeated
 	for _, side := range []compare.Side{c.A, c.B} {

@@ -45,7 +45,7 @@ func TestCorpus(t *testing.T) {
 
 // side collects the runs of one version while a case is parsed.
 type side struct {
-	runs []compare.Run
+	runs []compare.JudgedRun
 	// last is the number of most recent runs that the following lines apply to.
 	last int
 }
@@ -65,7 +65,7 @@ func testCase(t *testing.T, body string) {
 			now = sides[words[0]]
 			now.begin(t, words[1:])
 		default:
-			now.tell(t, words[0], strings.TrimSpace(strings.TrimPrefix(line, words[0])))
+			now.addResult(t, words[0], strings.TrimSpace(strings.TrimPrefix(line, words[0])))
 		}
 	}
 	c, err := compare.Sides("v1", sides["old"].runs, "v2", sides["new"].runs, compare.Options{})
@@ -82,8 +82,8 @@ func testCase(t *testing.T, body string) {
 	}
 	cell := d.Cells[0]
 	got := []string{fmt.Sprintf("= %s: %s", d.Outcome, cell.Class)}
-	if cell.Repeat > 0 {
-		got[0] += fmt.Sprintf(" repeat %d", cell.Repeat)
+	if cell.RepetitionsNeeded > 0 {
+		got[0] += fmt.Sprintf(" repeat %d", cell.RepetitionsNeeded)
 	}
 	for _, r := range cell.Reasons {
 		got = append(got, "- "+r)
@@ -105,7 +105,7 @@ func (s *side) begin(t *testing.T, words []string) {
 		outcome = judge.Outcome(w)
 	}
 	for range n {
-		s.runs = append(s.runs, compare.Run{
+		s.runs = append(s.runs, compare.JudgedRun{
 			Header: recording.Header{Scenario: "toy", Cell: "toy", Params: json.RawMessage("{}")}, Verdict: judge.Verdict{Outcome: outcome},
 			Set: read(t),
 		})
@@ -114,7 +114,7 @@ func (s *side) begin(t *testing.T, words []string) {
 }
 
 // addResult applies one line to the most recently added runs.
-func (s *side) tell(t *testing.T, what, rest string) {
+func (s *side) addResult(t *testing.T, what, rest string) {
 	t.Helper()
 	for i := len(s.runs) - s.last; i < len(s.runs); i++ {
 		v := &s.runs[i].Verdict
@@ -144,13 +144,13 @@ func (s *side) tell(t *testing.T, what, rest string) {
 	}
 }
 
-func step(name, phase string, at float64) recording.Fact {
-	return recording.Fact{T: int64(at * 1e9), Step: &recording.Step{Name: name, Phase: phase}}
+func step(name, phase string, at float64) recording.Record {
+	return recording.Record{T: int64(at * 1e9), Step: &recording.StepEvent{Name: name, Phase: phase}}
 }
 
-func read(t *testing.T, facts ...recording.Fact) *series.Set {
+func read(t *testing.T, facts ...recording.Record) *series.Set {
 	t.Helper()
-	set, err := series.Read(recordingtest.Of(t, time.Hour, facts...), nil)
+	set, err := series.Read(recordingtest.NewReader(t, time.Hour, facts...), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -175,7 +175,7 @@ func whole(t *testing.T, text string) int {
 	return v
 }
 
-func TestAGateWithoutCellsTellsNothing(t *testing.T) {
+func TestGateWithoutCellsIsInconclusive(t *testing.T) {
 	t.Parallel()
 	if d := gate.Decide("toy", "v1", "v2", compare.Comparison{}, nil); d.Outcome != judge.Undecided {
 		t.Errorf("got %s", d.Outcome)

@@ -51,7 +51,7 @@ type source struct {
 }
 
 // appSource is one source of an Application, with its context.
-type deployment struct {
+type appSource struct {
 	manifest.Object
 	source
 	application
@@ -66,31 +66,31 @@ func isArgo(o manifest.Object, kind string) bool {
 }
 
 // addObjects records objects and plans what the Applications among them deploy.
-func (p *planner) take(objects []manifest.Object) {
+func (p *planner) addObjects(objects []manifest.Object) {
 	var all []manifest.Object
 	for _, o := range objects {
 		switch {
 		case isArgo(o, "Application"):
 			all = append(all, o)
 		case isArgo(o, "ApplicationSet"):
-			p.unseen(o, "the Applications that it makes are not known here: argocd appset generate -o yaml gives them")
+			p.addUnavailable(o, "the Applications that it makes are not known here: argocd appset generate -o yaml gives them")
 		default:
 			p.found.Objects = append(p.found.Objects, o)
 		}
 	}
 	for _, o := range all {
-		p.deploy(o)
+		p.planApplication(o)
 	}
 }
 
 // addProblem records an error in an object, at the line of a field.
-func (p *planner) problem(o manifest.Object, text string, field ...string) {
+func (p *planner) addProblem(o manifest.Object, text string, field ...string) {
 	p.found.Problems = append(p.found.Problems, notRendered(o, text, field))
 }
 
 // addUnavailable records that an object deploys something that is not in the repository.
-func (p *planner) unseen(o manifest.Object, text string, field ...string) {
-	p.found.Unseen = append(p.found.Unseen, notRendered(o, text, field))
+func (p *planner) addUnavailable(o manifest.Object, text string, field ...string) {
+	p.found.Unavailable = append(p.found.Unavailable, notRendered(o, text, field))
 }
 
 func notRendered(o manifest.Object, text string, field []string) manifest.Remark {
@@ -98,57 +98,57 @@ func notRendered(o manifest.Object, text string, field []string) manifest.Remark
 }
 
 // remoteError is the error for a source in another repository.
-type elsewhere string
+type remoteError string
 
-func (e elsewhere) Error() string { return string(e) }
+func (e remoteError) Error() string { return string(e) }
 
 // planApplication plans the renderings of an Application.
-func (p *planner) deploy(o manifest.Object) {
+func (p *planner) planApplication(o manifest.Object) {
 	var app application
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &app); err != nil {
-		p.problem(o, oneLine(err), "spec")
+		p.addProblem(o, oneLine(err), "spec")
 		return
 	}
 	repository := p.charts.repositoryOf(o.File)
-	all := []deployment{}
+	all := []appSource{}
 	for i, s := range app.Spec.Sources {
-		all = append(all, deployment{o, s, app, repository, []string{"spec", "sources", fmt.Sprint(i)}})
+		all = append(all, appSource{o, s, app, repository, []string{"spec", "sources", fmt.Sprint(i)}})
 	}
 	if len(all) == 0 && app.Spec.Source != nil {
-		all = append(all, deployment{o, *app.Spec.Source, app, repository, []string{"spec", "source"}})
+		all = append(all, appSource{o, *app.Spec.Source, app, repository, []string{"spec", "source"}})
 	}
 	for _, d := range all {
-		field, err := p.source(d)
-		if _, ok := errors.AsType[elsewhere](err); ok {
-			p.unseen(o, err.Error(), slices.Concat(d.at, field)...)
+		field, err := p.planSource(d)
+		if _, ok := errors.AsType[remoteError](err); ok {
+			p.addUnavailable(o, err.Error(), slices.Concat(d.at, field)...)
 		} else if err != nil {
-			p.problem(o, err.Error(), slices.Concat(d.at, field)...)
+			p.addProblem(o, err.Error(), slices.Concat(d.at, field)...)
 		}
 	}
 }
 
 // planSource plans the rendering of one source. With an error it returns the path of the field at
 // fault.
-func (p *planner) source(d deployment) (field []string, err error) {
+func (p *planner) planSource(d appSource) (field []string, err error) {
 	dir := p.charts.repo.Rel(path.Join(d.root, d.env(d.source.Path)))
 	switch {
 	case d.Ref != "" && d.source.Path == "" && d.Chart == "":
 		return nil, nil // this source only provides values files
 	case d.Chart != "":
-		return []string{"chart"}, elsewhere(fmt.Sprintf("chart %s of %s is not in this repository: helm template gives what it makes", d.Chart, public(d.RepoURL)))
-	case !d.is(d.RepoURL):
-		return []string{"repoURL"}, elsewhere(public(d.RepoURL) + " is another repository")
+		return []string{"chart"}, remoteError(fmt.Sprintf("chart %s of %s is not in this repository: helm template gives what it makes", d.Chart, withoutCredentials(d.RepoURL)))
+	case !d.matchesURL(d.RepoURL):
+		return []string{"repoURL"}, remoteError(withoutCredentials(d.RepoURL) + " is another repository")
 	case d.Plugin != nil:
-		return []string{"plugin"}, elsewhere("a plugin renders it")
+		return []string{"plugin"}, remoteError("a plugin renders it")
 	}
-	inside := d.has(path.Join(d.root, d.env(d.source.Path)))
+	inside := d.contains(path.Join(d.root, d.env(d.source.Path)))
 	if info, err := p.charts.repo.Stat(dir); inside && repofs.IsOutside(err) {
 		return []string{"path"}, fileError(dir, err)
 	} else if !inside || err != nil || !info.IsDir() {
 		return []string{"path"}, fmt.Errorf("the repository has no directory %s", d.source.Path)
 	}
 	if !p.charts.isChart(dir) {
-		return []string{"path"}, p.manifests(dir, d)
+		return []string{"path"}, p.addManifests(dir, d)
 	}
 	l := p.charts.load(dir)
 	p.taken[p.charts.repo.RealPath(dir)] = true
@@ -156,10 +156,10 @@ func (p *planner) source(d deployment) (field []string, err error) {
 		return []string{"path"}, fmt.Errorf("the chart cannot be loaded: %s", oneLine(l.err))
 	}
 	r := &rendering{
-		chart: l, charts: p.charts, file: d.File, line: d.Line, with: d.Place(), name: d.String() + " of " + d.Place() + " " + yamlpos.Join(d.at),
+		chart: l, charts: p.charts, file: d.File, line: d.Line, with: d.Location(), name: d.String() + " of " + d.Location() + " " + yamlpos.JoinPath(d.at),
 		release: cmp.Or(d.Helm.ReleaseName, d.GetName()), namespace: cmp.Or(d.Helm.Namespace, d.Spec.Destination.Namespace, p.Namespace),
 	}
-	if field, err := p.valuesOf(d, r); err != nil {
+	if field, err := p.addAppValues(d, r); err != nil {
 		return append([]string{"helm"}, field...), err
 	}
 	p.add(r)
@@ -168,7 +168,7 @@ func (p *planner) source(d deployment) (field []string, err error) {
 
 // addManifests reads a directory of plain manifests unless it was read already, and sets the
 // Application's destination namespace on its objects.
-func (p *planner) manifests(dir string, d deployment) error {
+func (p *planner) addManifests(dir string, d appSource) error {
 	within := func(o manifest.Object) bool { return dir == "." || strings.HasPrefix(o.File, dir+"/") }
 	if !p.seen[dir] && !slices.ContainsFunc(p.found.Objects, within) {
 		p.seen[dir] = true // an Application may deploy its own directory
@@ -177,7 +177,7 @@ func (p *planner) manifests(dir string, d deployment) error {
 			return err
 		}
 		p.found.Problems = append(p.found.Problems, more.Problems...)
-		p.take(more.Objects)
+		p.addObjects(more.Objects)
 	}
 	for _, o := range p.found.Objects {
 		if within(o) && o.GetNamespace() == "" && d.Spec.Destination.Namespace != "" {
@@ -189,11 +189,11 @@ func (p *planner) manifests(dir string, d deployment) error {
 
 // buildVariable matches the environment variables that Argo CD sets
 // (https://argo-cd.readthedocs.io/en/stable/user-guide/build-environment/).
-var variable = regexp.MustCompile(`\$\{?(ARGOCD_APP_\w+)\}?`)
+var buildVariable = regexp.MustCompile(`\$\{?(ARGOCD_APP_\w+)\}?`)
 
-func (d deployment) env(text string) string {
-	return variable.ReplaceAllStringFunc(text, func(found string) string {
-		switch variable.FindStringSubmatch(found)[1] {
+func (d appSource) env(text string) string {
+	return buildVariable.ReplaceAllStringFunc(text, func(found string) string {
+		switch buildVariable.FindStringSubmatch(found)[1] {
 		case "ARGOCD_APP_NAME":
 			return d.GetName()
 		case "ARGOCD_APP_NAMESPACE":
@@ -206,7 +206,7 @@ func (d deployment) env(text string) string {
 }
 
 // withoutCredentials removes the user and password from a URL.
-func public(address string) string {
+func withoutCredentials(address string) string {
 	scheme, rest, ok := strings.Cut(address, "://")
 	if !ok {
 		return address

@@ -141,7 +141,7 @@ func TestApplicationsAreRendered(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			dir := write(t, beside(base, c.files))
+			dir := write(t, mergeFiles(base, c.files))
 			if c.paths == nil {
 				c.paths = []string{"."}
 			}
@@ -149,17 +149,17 @@ func TestApplicationsAreRendered(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := names(s.Fleet); !slices.Equal(got, c.want) {
+			if got := names(s.Objects); !slices.Equal(got, c.want) {
 				t.Errorf("Rollouts %q, want %q", got, c.want)
 			}
-			if got := texts(s.Fleet.Problems); !slices.Equal(got, c.problems) {
+			if got := texts(s.Objects.Problems); !slices.Equal(got, c.problems) {
 				t.Errorf("problems %q, want %q", got, c.problems)
 			}
-			if got := texts(s.Fleet.Unseen); !slices.Equal(got, c.unseen) {
+			if got := texts(s.Objects.Unavailable); !slices.Equal(got, c.unseen) {
 				t.Errorf("unseen %q, want %q", got, c.unseen)
 			}
 			for field, want := range c.origins {
-				if got := said(t, dir, s.Origin(s.Fleet.Rollouts[0], field)); got != want {
+				if got := describeOrigin(t, dir, s.Origin(s.Objects.Rollouts[0], field)); got != want {
 					t.Errorf("%s: %s, want %s", field, got, want)
 				}
 			}
@@ -170,16 +170,16 @@ func TestApplicationsAreRendered(t *testing.T) {
 // Paths in an Application are relative to the repository's root, wherever check runs.
 func TestApplicationsNameFilesFromTheTop(t *testing.T) {
 	t.Parallel()
-	dir := write(t, beside(base, map[string]string{
+	dir := write(t, mergeFiles(base, map[string]string{
 		".git/config": "", "argocd/cart.yaml": app("cart", "path: base\nhelm: {valueFiles: [/argocd/values.yaml]}"), "argocd/values.yaml": "replicas: 3\n",
 	}))
 	s, err := Read(t.Context(), []string{"."}, Options{Dir: filepath.Join(dir, "argocd")})
 	if err != nil {
 		t.Fatal(err)
 	}
-	ro := s.Fleet.Rollouts[0]
-	if got := s.Origin(ro, "spec.replicas"); len(s.Fleet.Problems) > 0 || got.File != "values.yaml" {
-		t.Errorf("%+v, problems %q", got, s.Fleet.Problems)
+	ro := s.Objects.Rollouts[0]
+	if got := s.Origin(ro, "spec.replicas"); len(s.Objects.Problems) > 0 || got.File != "values.yaml" {
+		t.Errorf("%+v, problems %q", got, s.Objects.Problems)
 	}
 	if got := s.Origin(ro, "spec.strategy.canary.steps").File; got != "../base/values.yaml" {
 		t.Error(got)

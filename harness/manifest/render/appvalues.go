@@ -17,7 +17,7 @@ import (
 
 // addAppValues adds an Application's values to a rendering, in increasing precedence
 // (https://argo-cd.readthedocs.io/en/stable/user-guide/helm/#helm-value-precedence).
-func (p *planner) valuesOf(d deployment, r *rendering) (field []string, err error) {
+func (p *planner) addAppValues(d appSource, r *rendering) (field []string, err error) {
 	for i, entry := range d.Helm.ValueFiles {
 		field := []string{"valueFiles", fmt.Sprint(i)}
 		files, err := p.valueFiles(d, entry)
@@ -34,7 +34,7 @@ func (p *planner) valuesOf(d deployment, r *rendering) (field []string, err erro
 	}
 	switch {
 	case d.Helm.ValuesObject != nil:
-		r.values = append(r.values, &values{from: &file{name: d.File}, content: d.Helm.ValuesObject, find: d.below("valuesObject")})
+		r.values = append(r.values, &values{from: &file{name: d.File}, content: d.Helm.ValuesObject, find: d.helmFieldFinder("valuesObject")})
 	case d.Helm.Values != "":
 		at := d.Find(slices.Concat(d.at, []string{"helm", "values"})...)
 		v, err := readValues(&file{name: d.File}, []byte(d.Helm.Values), at.Line+1)
@@ -42,7 +42,9 @@ func (p *planner) valuesOf(d deployment, r *rendering) (field []string, err erro
 			return []string{"values"}, errors.New(oneLine(err))
 		}
 		if !at.Block {
-			v.find = func(path ...string) yamlpos.Place { return yamlpos.Place{Line: at.Line, Depth: len(path), Final: true} }
+			v.find = func(path ...string) yamlpos.Position {
+				return yamlpos.Position{Line: at.Line, Depth: len(path), Final: true}
+			}
 		}
 		r.values = append(r.values, v)
 	}
@@ -61,7 +63,7 @@ func (p *planner) valuesOf(d deployment, r *rendering) (field []string, err erro
 			return field, fmt.Errorf("parameter %s: %s", one.Name, oneLine(err))
 		}
 		at := d.Find(slices.Concat(d.at, []string{"helm"}, field)...).Line
-		r.values = append(r.values, &values{from: &file{name: d.File}, set: set, find: parameter(one.Name, at)})
+		r.values = append(r.values, &values{from: &file{name: d.File}, set: set, find: parameterFinder(one.Name, at)})
 	}
 	if len(d.Helm.FileParameters) > 0 {
 		return []string{"fileParameters"}, errors.New("parameters from files are not known here")
@@ -73,9 +75,9 @@ func (p *planner) valuesOf(d deployment, r *rendering) (field []string, err erro
 var comma = regexp.MustCompile(`(^|[^\\]),`)
 
 // helmFieldFinder returns a function that finds positions below a field of the source's helm block.
-func (d deployment) below(field string) func(path ...string) yamlpos.Place {
+func (d appSource) helmFieldFinder(field string) func(path ...string) yamlpos.Position {
 	above, find := slices.Concat(d.at, []string{"helm", field}), d.Finder()
-	return func(path ...string) yamlpos.Place {
+	return func(path ...string) yamlpos.Position {
 		found := find(slices.Concat(above, path)...)
 		found.Depth = max(0, found.Depth-len(above))
 		return found
@@ -84,23 +86,23 @@ func (d deployment) below(field string) func(path ...string) yamlpos.Place {
 
 // parameterFinder returns a function that maps every path that a parameter sets, wholly or in part,
 // to the parameter's line.
-func parameter(name string, line int) func(path ...string) yamlpos.Place {
-	set := yamlpos.Path(strings.ReplaceAll(name, `\.`, "\x00"))
+func parameterFinder(name string, line int) func(path ...string) yamlpos.Position {
+	set := yamlpos.SplitPath(strings.ReplaceAll(name, `\.`, "\x00"))
 	for i := range set {
 		set[i] = strings.ReplaceAll(set[i], "\x00", ".")
 	}
-	return func(path ...string) yamlpos.Place {
+	return func(path ...string) yamlpos.Position {
 		n := min(len(set), len(path))
 		if !slices.Equal(set[:n], path[:n]) {
-			return yamlpos.Place{}
+			return yamlpos.Position{}
 		}
-		return yamlpos.Place{Line: line, Depth: len(path), Final: true}
+		return yamlpos.Position{Line: line, Depth: len(path), Final: true}
 	}
 }
 
 // valueFiles returns the files of a valueFiles entry. It expands wildcards in Argo CD's order and
 // skips files that have their own entry.
-func (p *planner) valueFiles(d deployment, entry string) ([]string, error) {
+func (p *planner) valueFiles(d appSource, entry string) ([]string, error) {
 	name, err := d.valueFile(entry)
 	if err != nil {
 		return nil, err
@@ -127,7 +129,7 @@ func (p *planner) valueFiles(d deployment, entry string) ([]string, error) {
 			out = append(out, one.files[0])
 		}
 	}
-	slices.SortFunc(out, nested)
+	slices.SortFunc(out, compareFilesFirst)
 	for i := range out {
 		out[i] = p.charts.repo.Rel(out[i])
 	}
@@ -136,31 +138,31 @@ func (p *planner) valueFiles(d deployment, entry string) ([]string, error) {
 
 // valueFile resolves an entry relative to the source's path, the repository's root, or a $ref
 // source.
-func (d deployment) valueFile(entry string) (string, error) {
+func (d appSource) valueFile(entry string) (string, error) {
 	name, above := d.env(entry), path.Join(d.root, d.env(d.source.Path))
 	if ref, rest, ok := strings.Cut(entry, "/"); ok && strings.HasPrefix(ref, "$") {
 		i := slices.IndexFunc(d.Spec.Sources, func(s source) bool { return "$"+s.Ref == ref })
-		if i >= 0 && !d.is(d.Spec.Sources[i].RepoURL) {
-			return "", elsewhere(fmt.Sprintf("values file %s is in another repository, %s", entry, public(d.Spec.Sources[i].RepoURL)))
+		if i >= 0 && !d.matchesURL(d.Spec.Sources[i].RepoURL) {
+			return "", remoteError(fmt.Sprintf("values file %s is in another repository, %s", entry, withoutCredentials(d.Spec.Sources[i].RepoURL)))
 		}
 		if i >= 0 {
 			name = "/" + d.env(rest)
 		}
 	}
 	if strings.Contains(name, "://") {
-		return "", elsewhere(fmt.Sprintf("values file %s would have to be fetched", public(name)))
+		return "", remoteError(fmt.Sprintf("values file %s would have to be fetched", withoutCredentials(name)))
 	}
 	if strings.HasPrefix(name, "/") {
 		above = d.root
 	}
-	if name = path.Join(above, name); !d.has(name) {
+	if name = path.Join(above, name); !d.contains(name) {
 		return "", fmt.Errorf("values file %s is not in the repository", entry)
 	}
 	return name, nil
 }
 
 // compareFilesFirst orders paths by name, with the files of a directory before its subdirectories.
-func nested(a, b string) int {
+func compareFilesFirst(a, b string) int {
 	x, y := strings.Split(a, "/"), strings.Split(b, "/")
 	for i := range min(len(x), len(y)) {
 		if x[i] != y[i] {

@@ -32,12 +32,12 @@ const (
 )
 
 // chartCache loads each chart of a repository once.
-type charts struct {
+type chartCache struct {
 	repo *repofs.FS
 	helm *helmPool
 	// timeout is the CPU time limit of one release; 0 selects the default.
 	timeout time.Duration
-	all     map[chartKey]*loaded
+	all     map[chartKey]*loadedChart
 	// problems are the dependencies that are missing.
 	problems []manifest.Remark
 	size     int // of all texts, in bytes
@@ -76,7 +76,7 @@ type file struct {
 }
 
 // loadedChart is a chart that any number of renderings can share.
-type loaded struct {
+type loadedChart struct {
 	dir   string
 	chart *chart.Chart
 	err   error
@@ -85,23 +85,23 @@ type loaded struct {
 	usage usage
 }
 
-func newCharts(repo *repofs.FS, helm *helmPool, timeout time.Duration) *charts {
-	return &charts{
+func newChartCache(repo *repofs.FS, helm *helmPool, timeout time.Duration) *chartCache {
+	return &chartCache{
 		repo: repo, helm: helm, timeout: timeout,
-		all: map[chartKey]*loaded{}, files: map[*common.File]*file{}, same: map[digest]*file{}, archives: map[digest]*chart.Chart{},
+		all: map[chartKey]*loadedChart{}, files: map[*common.File]*file{}, same: map[digest]*file{}, archives: map[digest]*chart.Chart{},
 		values: map[*common.File]*values{}, marked: map[*common.File]*common.File{}, rules: map[string]bool{},
 	}
 }
 
 // load reads a chart and those of its dependencies that are in the repository.
-func (c *charts) load(dir string) *loaded { return c.once(dir, false) }
+func (c *chartCache) load(dir string) *loadedChart { return c.loadOnce(dir, false) }
 
-func (c *charts) once(dir string, copied bool) *loaded {
+func (c *chartCache) loadOnce(dir string, copied bool) *loadedChart {
 	key := chartKey{c.repo.RealPath(dir), copied}
 	if there := c.all[key]; there != nil {
 		return there
 	}
-	out := &loaded{dir: dir, err: errors.New("it depends on itself")} // a recursive load sees this error
+	out := &loadedChart{dir: dir, err: errors.New("it depends on itself")} // a recursive load sees this error
 	c.all[key] = out
 	var err error
 	if out.chart, err = c.read(dir); err == nil {
@@ -111,13 +111,13 @@ func (c *charts) once(dir string, copied bool) *loaded {
 		err = c.vendored(out)
 	}
 	if err == nil {
-		err = c.depend(out)
+		err = c.addLocalDependencies(out)
 	}
 	out.err = err
 	return out
 }
 
-func (c *charts) read(dir string) (*chart.Chart, error) {
+func (c *chartCache) read(dir string) (*chart.Chart, error) {
 	w := walk{repo: c.repo, dir: dir, rules: ignore.Empty()}
 	// If the file exists and cannot be read, the walk reports it.
 	if text, err := c.repo.ReadFile(path.Join(dir, ignore.HelmIgnore), maxValuesSize); err == nil {
@@ -133,7 +133,7 @@ func (c *charts) read(dir string) (*chart.Chart, error) {
 }
 
 // admit keeps a chart that was read, unless it exceeds a size limit.
-func (c *charts) admit(read *chart.Chart, dir string, copied bool) error {
+func (c *chartCache) admit(read *chart.Chart, dir string, copied bool) error {
 	if err := checkChartSize(read); err != nil {
 		return err
 	}
@@ -142,19 +142,19 @@ func (c *charts) admit(read *chart.Chart, dir string, copied bool) error {
 		return fmt.Errorf("all charts together are larger than the limit of %d MiB; check fewer at a time", maxChartsSize>>20)
 	}
 	c.size += size
-	c.place(read, dir, copied)
+	c.recordFiles(read, dir, copied)
 	return nil
 }
 
 // isChart reports whether a directory has a Chart.yaml. One that cannot be read counts, so that
 // loading the chart reports it.
-func (c *charts) isChart(dir string) bool {
+func (c *chartCache) isChart(dir string) bool {
 	info, err := c.repo.Stat(path.Join(dir, chartFile))
 	return repofs.IsOutside(err) || err == nil && !info.IsDir()
 }
 
 // vendored loads the charts below charts/, which are directories and archives.
-func (c *charts) vendored(l *loaded) error {
+func (c *chartCache) vendored(l *loadedChart) error {
 	dir := path.Join(l.dir, subcharts)
 	entries, err := c.repo.ReadDir(dir)
 	if repofs.IsOutside(err) || errors.Is(err, fs.ErrPermission) { // most charts have no such directory
@@ -170,7 +170,7 @@ func (c *charts) vendored(l *loaded) error {
 		case path.Ext(name) == ".tgz":
 			sub, err = c.archive(name)
 		case c.isChart(name):
-			below := c.once(name, true)
+			below := c.loadOnce(name, true)
 			sub, err = below.chart, below.err
 		default:
 			continue
@@ -185,13 +185,13 @@ func (c *charts) vendored(l *loaded) error {
 	return nil
 }
 
-func (l *loaded) addSubchart(sub *chart.Chart) error {
-	l.chart.AddDependency(copied(sub))
+func (l *loadedChart) addSubchart(sub *chart.Chart) error {
+	l.chart.AddDependency(cloneChart(sub))
 	return checkChartSize(l.chart)
 }
 
 // archive loads a packed chart. It caches by content, because many services vendor the same one.
-func (c *charts) archive(name string) (*chart.Chart, error) {
+func (c *chartCache) archive(name string) (*chart.Chart, error) {
 	text, err := c.repo.ReadFile(name, maxChartSize)
 	if err != nil {
 		return nil, err
@@ -216,16 +216,16 @@ func (c *charts) archive(name string) (*chart.Chart, error) {
 }
 
 // recordFiles records the source files of a chart and its subcharts.
-func (c *charts) place(of *chart.Chart, dir string, copied bool) {
+func (c *chartCache) recordFiles(of *chart.Chart, dir string, copied bool) {
 	for _, f := range slices.Concat(of.Raw, of.Templates) {
 		c.files[f] = c.file(of.Name(), path.Join(dir, f.Name), f, copied)
 	}
 	for _, sub := range of.Dependencies() {
-		c.place(sub, path.Join(dir, subcharts, sub.Name()), copied)
+		c.recordFiles(sub, path.Join(dir, subcharts, sub.Name()), copied)
 	}
 }
 
-func (c *charts) file(chart, name string, f *common.File, copied bool) *file {
+func (c *chartCache) file(chart, name string, f *common.File, copied bool) *file {
 	sum := sha256.Sum256(slices.Concat([]byte(chart+"\x00"+f.Name+"\x00"), f.Data))
 	there := c.same[sum]
 	switch {
@@ -243,7 +243,7 @@ func (c *charts) file(chart, name string, f *common.File, copied bool) *file {
 
 // addLocalDependencies resolves the dependencies that are not below charts/. It takes file://
 // dependencies from their directories, as `helm dependency build` would, and reports the others.
-func (c *charts) depend(l *loaded) error {
+func (c *chartCache) addLocalDependencies(l *loadedChart) error {
 	for i, want := range l.chart.Metadata.Dependencies {
 		if slices.ContainsFunc(l.chart.Dependencies(), func(there *chart.Chart) bool {
 			return there.Name() == want.Name && (want.Version == "" || chartutil.IsCompatibleRange(want.Version, there.Metadata.Version))
@@ -276,7 +276,7 @@ func (c *charts) depend(l *loaded) error {
 }
 
 // line returns the line of a field in Chart.yaml.
-func (l *loaded) line(field ...string) int {
+func (l *loadedChart) line(field ...string) int {
 	for _, f := range l.chart.Raw {
 		if f.Name == chartFile {
 			text, _ := yamlpos.Parse(f.Data, 1) // Helm has parsed it
@@ -287,20 +287,20 @@ func (l *loaded) line(field ...string) int {
 }
 
 // countRendering records one more rendering of a chart and its subcharts.
-func (c *charts) count(of *chart.Chart) {
+func (c *chartCache) countRendering(of *chart.Chart) {
 	for _, f := range of.Raw {
 		if f.Name == valuesFile || strings.HasPrefix(f.Name, "templates/") {
 			c.files[f].readers++
 		}
 	}
 	for _, sub := range of.Dependencies() {
-		c.count(sub)
+		c.countRendering(sub)
 	}
 }
 
 // cloneChart returns a copy that Helm may modify: it removes disabled subcharts and adds imported
 // values.
-func copied(c *chart.Chart) *chart.Chart {
+func cloneChart(c *chart.Chart) *chart.Chart {
 	out, metadata := *c, *c.Metadata
 	metadata.Dependencies = nil
 	for _, d := range c.Metadata.Dependencies {
@@ -309,7 +309,7 @@ func copied(c *chart.Chart) *chart.Chart {
 	out.Metadata = &metadata
 	out.SetDependencies()
 	for _, sub := range c.Dependencies() {
-		out.AddDependency(copied(sub))
+		out.AddDependency(cloneChart(sub))
 	}
 	return &out
 }

@@ -16,21 +16,21 @@ import (
 
 // Snapshot is a temporary copy of a commit's files. Creating it changes neither the repository nor
 // the working tree.
-type State struct {
+type Snapshot struct {
 	// Dir corresponds to the directory that was passed to Checkout. Use it as Options.Dir.
 	Dir string
 	top string
 }
 
 // Remove deletes the files.
-func (s *State) Remove() error { return os.RemoveAll(s.top) }
+func (s *Snapshot) Remove() error { return os.RemoveAll(s.top) }
 
 // maxFile is the size limit of a file in the commit, in bytes. Larger files are skipped.
 const maxFile = 8 << 20
 
 // Checkout copies a commit, branch or tag of the repository that contains dir; an empty dir is the
 // working directory. It needs git and fetches nothing.
-func Checkout(ctx context.Context, dir, commit string) (*State, error) {
+func Checkout(ctx context.Context, dir, commit string) (*Snapshot, error) {
 	g := git{ctx, dir}
 	at, err := g.run(nil, "rev-parse", "--show-toplevel", "--show-prefix", "--absolute-git-dir")
 	if err != nil {
@@ -50,8 +50,8 @@ func Checkout(ctx context.Context, dir, commit string) (*State, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &State{Dir: filepath.Join(top, filepath.FromSlash(where[1])), top: top}
-	if err := errors.Join(g.write(blobs(list), top), os.WriteFile(filepath.Join(top, ".git"), []byte("gitdir: "+where[2]+"\n"), 0o600)); err != nil {
+	s := &Snapshot{Dir: filepath.Join(top, filepath.FromSlash(where[1])), top: top}
+	if err := errors.Join(g.write(parseTree(list), top), os.WriteFile(filepath.Join(top, ".git"), []byte("gitdir: "+where[2]+"\n"), 0o600)); err != nil {
 		return nil, errors.Join(err, s.Remove())
 	}
 	return s, nil
@@ -64,7 +64,7 @@ type blob struct {
 }
 
 // parseTree parses the output of `git ls-tree -l -z`.
-func blobs(list []byte) []blob {
+func parseTree(list []byte) []blob {
 	var out []blob
 	for line := range strings.SplitSeq(string(list), "\x00") {
 		about, path, _ := strings.Cut(line, "\t")

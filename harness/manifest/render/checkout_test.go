@@ -30,7 +30,7 @@ func commit(t *testing.T, dir string) string {
 // A commit and the working tree render with the same file names, each with its own values.
 func TestTwoStatesOfARepository(t *testing.T) {
 	t.Parallel()
-	dir := write(t, beside(base, map[string]string{
+	dir := write(t, mergeFiles(base, map[string]string{
 		"deploy/argocd/cart.yaml": app("cart", "path: base\nhelm: {valueFiles: [/deploy/cart.yaml]}"), "deploy/cart.yaml": "replicas: 3\n", "deploy/ü \"x\".yaml": plain("till"),
 		".gitattributes": "* export-ignore\n",
 	}))
@@ -52,11 +52,11 @@ func TestTwoStatesOfARepository(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		cart := rollout(t, s.Fleet, "cart")
-		replicas, _ := at(cart.Object, []string{"spec", "replicas"})
-		got = append(got, append(names(s.Fleet), said(t, from, s.Origin(cart, "spec.replicas"))))
-		if want := map[string]int64{state.Dir: 3, here: 5}[from]; replicas != want || len(s.Fleet.Problems) > 0 {
-			t.Errorf("%v replicas, want %d; problems %q", replicas, want, s.Fleet.Problems)
+		cart := rollout(t, s.Objects, "cart")
+		replicas, _ := valueAt(cart.Object, []string{"spec", "replicas"})
+		got = append(got, append(names(s.Objects), describeOrigin(t, from, s.Origin(cart, "spec.replicas"))))
+		if want := map[string]int64{state.Dir: 3, here: 5}[from]; replicas != want || len(s.Objects.Problems) > 0 {
+			t.Errorf("%v replicas, want %d; problems %q", replicas, want, s.Objects.Problems)
 		}
 	}
 	if last := len(got[0]) - 1; !slices.Equal(got[0][:last], got[1][:last]) || got[0][last] != "cart.yaml: replicas: 3 (replicas)" || got[1][last] != "cart.yaml: replicas: 5 (replicas)" {
@@ -93,7 +93,7 @@ func TestCheckoutRelocatesLinks(t *testing.T) {
 	}
 }
 
-func TestAStateThatIsNotThere(t *testing.T) {
+func TestCheckoutOfUnknownCommit(t *testing.T) {
 	t.Parallel()
 	dir := write(t, base)
 	if _, err := Checkout(t.Context(), dir, "main"); err == nil || !strings.Contains(err.Error(), "not a git repository") {

@@ -120,5 +120,5 @@ func prepare(c *chart.Chart, values map[string]any, name, namespace string) (com
 func topLevel(c *chart.Chart, values map[string]any, name, namespace string) (common.Values, error) {
 	options := common.ReleaseOptions{Name: name, Namespace: namespace, Revision: 1, IsInstall: true}
 	const skipSchemas = true // Helm would fetch the schemas that they refer to
-	return util.ToRenderValuesWithSchemaValidation(c, values, options, able, skipSchemas)
+	return util.ToRenderValuesWithSchemaValidation(c, values, options, capabilities, skipSchemas)
 }

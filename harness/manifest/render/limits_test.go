@@ -52,7 +52,7 @@ func TestChartLimits(t *testing.T) {
 		"nested archives": {files: map[string]string{"charts/sub.tgz": nestedArchives(t, 80)}, want: memory},
 	} {
 		t.Run(name, func(t *testing.T) { // not in parallel, to keep the test's memory small
-			files := beside(base, map[string]string{"bad/Chart.yaml": chartNamed("bad"), "bad/templates/x.yaml": c.template})
+			files := mergeFiles(base, map[string]string{"bad/Chart.yaml": chartNamed("bad"), "bad/templates/x.yaml": c.template})
 			for name, text := range c.files {
 				files["bad/"+name] = text
 			}
@@ -64,10 +64,10 @@ func TestChartLimits(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := texts(s.Fleet.Problems); len(got) != 1 || !strings.HasPrefix(got[0], "bad/") || !strings.Contains(got[0], c.want) || strings.Contains(got[0], "\n") {
+			if got := texts(s.Objects.Problems); len(got) != 1 || !strings.HasPrefix(got[0], "bad/") || !strings.Contains(got[0], c.want) || strings.Contains(got[0], "\n") {
 				t.Errorf("problems %q, want %s", got, c.want)
 			}
-			if got := names(s.Fleet); len(got) != 1 {
+			if got := names(s.Objects); len(got) != 1 {
 				t.Errorf("Rollouts %q, want that of the other chart", got)
 			}
 		})
@@ -83,7 +83,7 @@ func nestedArchives(t *testing.T, n int) string {
 		var out strings.Builder
 		zipped := gzip.NewWriter(&out)
 		packed := tar.NewWriter(zipped)
-		for name, text := range beside(files, map[string]string{"Chart.yaml": chartNamed("sub")}) {
+		for name, text := range mergeFiles(files, map[string]string{"Chart.yaml": chartNamed("sub")}) {
 			if err := packed.WriteHeader(&tar.Header{Name: "sub/" + name, Size: int64(len(text))}); err != nil {
 				t.Fatal(err)
 			}
@@ -120,7 +120,7 @@ func TestLinkedSubchartsDoNotMultiply(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := texts(s.Fleet.Problems); len(got) != 1 || !strings.Contains(got[0], "limit of 1000 subcharts") {
+	if got := texts(s.Objects.Problems); len(got) != 1 || !strings.Contains(got[0], "limit of 1000 subcharts") {
 		t.Errorf("problems %q", got)
 	}
 }
@@ -154,15 +154,15 @@ func aliases(names string) string {
 }
 
 // A chart that exceeds a limit is not rendered again for each of its services.
-func TestAChartThatDoesNotEndIsNotTriedAgain(t *testing.T) {
+func TestChartOverALimitIsNotRenderedAgain(t *testing.T) {
 	t.Parallel()
-	files := beside(shop(), map[string]string{"base/templates/x.yaml": "{{ range until 100000 }}{{ range until 100000 }}{{ end }}{{ end }}", "x/x.yaml": plain("till")})
+	files := mergeFiles(shop(), map[string]string{"base/templates/x.yaml": "{{ range until 100000 }}{{ range until 100000 }}{{ end }}{{ end }}", "x/x.yaml": plain("till")})
 	s, err := Read(t.Context(), []string{"base", "x"}, Options{Dir: write(t, files), Values: []string{"services/*/values.yaml"}, Timeout: 300 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := "and 309 more: it needs more than the limit of 300ms of CPU time"
-	if got := texts(s.Fleet.Problems); len(got) != 1 || !strings.HasPrefix(got[0], "base/Chart.yaml: cannot be rendered with services/s000/values.yaml ") || !strings.Contains(got[0], want) {
+	if got := texts(s.Objects.Problems); len(got) != 1 || !strings.HasPrefix(got[0], "base/Chart.yaml: cannot be rendered with services/s000/values.yaml ") || !strings.Contains(got[0], want) {
 		t.Errorf("problems %q", got)
 	}
 }
@@ -178,7 +178,7 @@ func TestLinksAndPipesInAChart(t *testing.T) {
 		t.Fatal(err)
 	}
 	s, err := Read(t.Context(), []string{"base"}, Options{Dir: dir})
-	if err != nil || len(s.Fleet.Rollouts) != 1 {
+	if err != nil || len(s.Objects.Rollouts) != 1 {
 		t.Errorf("%+v, %v", s, err)
 	}
 	if _, err := Read(t.Context(), []string{"base"}, Options{Dir: dir, Values: []string{"values"}}); err == nil || !strings.Contains(err.Error(), "values file values: is no regular file") {

@@ -14,20 +14,20 @@ import (
 )
 
 // lineMap maps the fields of a rendered object to the template lines that wrote them.
-type marks struct {
-	find func(path ...string) yamlpos.Place
+type lineMap struct {
+	find func(path ...string) yamlpos.Position
 	// lines has the origin of each output line. Lines without a mark have the zero value.
 	lines []Origin
 	// template is the origin of fields that no marked line wrote.
 	template Origin
 }
 
-func (m marks) of(want []string) Origin {
+func (m lineMap) of(want []string) Origin {
 	for depth := len(want); depth > 0 && m.find != nil; depth-- {
 		found := m.find(want[:depth]...)
 		if found.Depth == depth && m.lines[found.Line-1].File != "" {
 			out := m.lines[found.Line-1]
-			out.Field = yamlpos.Join(want[:depth])
+			out.Field = yamlpos.JoinPath(want[:depth])
 			return out
 		}
 	}
@@ -36,9 +36,9 @@ func (m marks) of(want []string) Origin {
 
 // mapLines renders the object with marked templates. It returns false if the marks change the
 // output, which happens when a template compares or truncates text.
-func (t *trace) mark(c *chart.Chart) (marks, bool) {
-	out := marks{template: t.source(c, t.template).origin(1, nil)}
-	files, err := t.run(t.charts.marks(c), t.with(nil), true)
+func (t *trace) mapLines(c *chart.Chart) (lineMap, bool) {
+	out := lineMap{template: t.source(c, t.template).origin(1, nil)}
+	files, err := t.run(t.charts.withMarks(c), t.changedValues(nil), true)
 	if err != nil {
 		return out, false
 	}
@@ -46,7 +46,7 @@ func (t *trace) mark(c *chart.Chart) (marks, bool) {
 	for line := range strings.SplitSeq(text, "\n") {
 		var from Origin
 		if found := mark.FindStringSubmatch(line); found != nil {
-			from = t.charts.marker(found[1], found[2])
+			from = t.charts.markOrigin(found[1], found[2])
 		}
 		out.lines = append(out.lines, from)
 	}
@@ -59,7 +59,7 @@ func (t *trace) mark(c *chart.Chart) (marks, bool) {
 }
 
 // withMarks returns a copy of a chart whose templates mark each field with its line.
-func (c *charts) marks(of *chart.Chart) *chart.Chart {
+func (c *chartCache) withMarks(of *chart.Chart) *chart.Chart {
 	out := *of
 	out.Templates = make([]*common.File, len(of.Templates))
 	for i, f := range of.Templates {
@@ -68,23 +68,23 @@ func (c *charts) marks(of *chart.Chart) *chart.Chart {
 	subs := of.Dependencies()
 	out.SetDependencies()
 	for _, sub := range subs {
-		out.AddDependency(c.marks(sub))
+		out.AddDependency(c.withMarks(sub))
 	}
 	return &out
 }
 
-func (c *charts) markedFile(f *common.File) *common.File {
+func (c *chartCache) markedFile(f *common.File) *common.File {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.marked[f] == nil {
-		c.marked[f] = &common.File{Name: f.Name, Data: shapeOf(f.Data).marked(len(c.numbered))}
+		c.marked[f] = &common.File{Name: f.Name, Data: parseTemplate(f.Data).marked(len(c.numbered))}
 		c.numbered = append(c.numbered, c.files[f])
 	}
 	return c.marked[f]
 }
 
 // markOrigin returns the template line that a mark stands for.
-func (c *charts) marker(file, line string) Origin {
+func (c *chartCache) markOrigin(file, line string) Origin {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	i, _ := strconv.Atoi(file) // digits only
@@ -97,7 +97,7 @@ func (c *charts) marker(file, line string) Origin {
 
 // onlyTemplate returns a copy of a chart with just one template and the helpers that it may
 // include.
-func only(of *chart.Chart, template string) *chart.Chart {
+func onlyTemplate(of *chart.Chart, template string) *chart.Chart {
 	out := *of
 	out.Templates = nil
 	for _, f := range of.Templates {
@@ -108,7 +108,7 @@ func only(of *chart.Chart, template string) *chart.Chart {
 	subs := of.Dependencies()
 	out.SetDependencies()
 	for _, sub := range subs {
-		out.AddDependency(only(sub, template))
+		out.AddDependency(onlyTemplate(sub, template))
 	}
 	return &out
 }

@@ -26,26 +26,26 @@ type Origin struct {
 // unset field it returns the value that makes the chart omit it, or else the nearest enclosing
 // field.
 func (s *Source) Origin(o manifest.Object, field string) Origin {
-	want := yamlpos.Path(field)
+	want := yamlpos.SplitPath(field)
 	at, rendered := s.origins[o.Unstructured]
 	if !rendered {
 		found := o.Find(want...)
-		return Origin{File: o.File, Line: found.Line, Field: yamlpos.Join(want[:found.Depth])}
+		return Origin{File: o.File, Line: found.Line, Field: yamlpos.JoinPath(want[:found.Depth])}
 	}
-	return s.trace(at, o.Object).decides(want)
+	return s.trace(at, o.Object).originOf(want)
 }
 
 // trace returns the trace of an object. It caches the latest ones, because callers look up several
 // fields of each object.
-func (s *Source) trace(at origin, object map[string]any) *trace {
+func (s *Source) trace(at objectRef, object map[string]any) *trace {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, t := range s.traces {
-		if t.origin == at {
+		if t.objectRef == at {
 			return t
 		}
 	}
-	t := &trace{origin: at, object: object}
+	t := &trace{objectRef: at, object: object}
 	const kept = 16
 	s.traces = append(s.traces[max(0, len(s.traces)-kept+1):], t)
 	return t
@@ -53,7 +53,7 @@ func (s *Source) trace(at origin, object map[string]any) *trace {
 
 // lastWriter returns the origin that last set a values path, and the 1-based index of that values
 // source; 0 is the chart itself. The first known elements of the path must exist there.
-func (t *trace) written(want []string, known int) (Origin, int) {
+func (t *trace) lastWriter(want []string, known int) (Origin, int) {
 	for _, path := range globals(want) {
 		known := known - len(want) + len(path)
 		for i, v := range slices.Backward(t.values) {
@@ -61,21 +61,21 @@ func (t *trace) written(want []string, known int) (Origin, int) {
 				return v.from.origin(found.Line, path[:found.Depth]), i + 1
 			}
 		}
-		if found, ok := t.charts.inherited(t.prepared, path, known); ok {
+		if found, ok := t.charts.chartDefault(t.prepared, path, known); ok {
 			return found, 0
 		}
 	}
-	if from := imported(t.prepared, want); from != nil {
-		return t.written(from, known-len(want)+len(from))
+	if from := importSource(t.prepared, want); from != nil {
+		return t.lastWriter(from, known-len(want)+len(from))
 	}
 	return Origin{}, 0
 }
 
 func (f *file) origin(line int, path []string) Origin {
-	return Origin{File: f.name, Line: line, Field: yamlpos.Join(path), Shared: f.readers > 1}
+	return Origin{File: f.name, Line: line, Field: yamlpos.JoinPath(path), Shared: f.readers > 1}
 }
 
-func decides(found yamlpos.Place, known int) bool {
+func decides(found yamlpos.Position, known int) bool {
 	return found.Depth > 0 && (found.Depth >= known || found.Final)
 }
 
@@ -91,25 +91,25 @@ func globals(want []string) [][]string {
 }
 
 // chartDefault returns where the values.yaml of a chart or its subcharts sets a path.
-func (c *charts) inherited(of *chart.Chart, want []string, known int) (Origin, bool) {
+func (c *chartCache) chartDefault(of *chart.Chart, want []string, known int) (Origin, bool) {
 	for _, f := range of.Raw {
 		if f.Name != valuesFile {
 			continue
 		}
-		if found := c.own(f).find(want...); decides(found, known) {
+		if found := c.parsedValues(f).find(want...); decides(found, known) {
 			return c.files[f].origin(found.Line, want[:found.Depth]), true
 		}
 	}
 	for _, sub := range of.Dependencies() {
 		if known > 1 && sub.Name() == want[0] {
-			return c.inherited(sub, want[1:], known-1)
+			return c.chartDefault(sub, want[1:], known-1)
 		}
 	}
 	return Origin{}, false
 }
 
 // parsedValues returns a chart's parsed values.yaml.
-func (c *charts) own(f *common.File) *values {
+func (c *chartCache) parsedValues(f *common.File) *values {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.values[f] == nil {
@@ -120,13 +120,13 @@ func (c *charts) own(f *common.File) *values {
 
 // importSource returns the subchart path from which import-values copies a path, or nil
 // (https://helm.sh/docs/topics/charts/#importing-child-values-via-dependencies).
-func imported(c *chart.Chart, want []string) []string {
+func importSource(c *chart.Chart, want []string) []string {
 	for _, d := range c.Metadata.Dependencies {
 		for _, one := range d.ImportValues {
 			names, _ := one.(map[string]string) // Helm normalizes them to this type
-			above := yamlpos.Path(strings.TrimPrefix(names["parent"], "."))
+			above := yamlpos.SplitPath(strings.TrimPrefix(names["parent"], "."))
 			if names != nil && len(above) < len(want) && slices.Equal(above, want[:len(above)]) {
-				return slices.Concat([]string{d.Name}, yamlpos.Path(names["child"]), want[len(above):])
+				return slices.Concat([]string{d.Name}, yamlpos.SplitPath(names["child"]), want[len(above):])
 			}
 		}
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // describeOrigin formats an origin with the text of its line: "file: text (field)".
-func said(t testing.TB, dir string, o Origin) string {
+func describeOrigin(t testing.TB, dir string, o Origin) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(dir, o.File))
 	if err != nil {
@@ -33,7 +33,7 @@ func said(t testing.TB, dir string, o Origin) string {
 }
 
 // rollout finds a Rollout by its name.
-func rollout(t testing.TB, f *manifest.Fleet, name string) manifest.Object {
+func rollout(t testing.TB, f *manifest.Set, name string) manifest.Object {
 	t.Helper()
 	for _, ro := range f.Rollouts {
 		if ro.GetName() == name {
@@ -71,7 +71,7 @@ func TestFieldsOfAChartHaveTheirValues(t *testing.T) {
 		{"s100", "spec.strategy.canary.dynamicStableScale", "base/templates/rollout.yaml: canary: (spec.strategy.canary) shared"},
 		{"s100", "spec.strategy.canary.canaryService", `base/templates/rollout.yaml: canaryService: {{ include "base.name" . }}-canary (spec.strategy.canary.canaryService) shared`},
 	} {
-		if got := said(t, dir, s.Origin(rollout(t, s.Fleet, c.service), c.field)); got != c.want {
+		if got := describeOrigin(t, dir, s.Origin(rollout(t, s.Objects, c.service), c.field)); got != c.want {
 			t.Errorf("%s of %s: %s, want %s", c.field, c.service, got, c.want)
 		}
 	}
@@ -88,7 +88,7 @@ func TestFieldsOfManifestsHaveTheirLines(t *testing.T) {
 		"spec.strategy.canary.steps[1]":             "a/x.yaml: - setWeight: 100 (spec.strategy.canary.steps[1])",
 		"spec.strategy.canary.minPodsPerReplicaSet": "a/x.yaml: canary: (spec.strategy.canary)",
 	} {
-		if got := said(t, dir, s.Origin(rollout(t, s.Fleet, "till"), field)); got != want {
+		if got := describeOrigin(t, dir, s.Origin(rollout(t, s.Objects, "till"), field)); got != want {
 			t.Errorf("%s: %s, want %s", field, got, want)
 		}
 	}
@@ -108,25 +108,25 @@ func TestChartsBelowOthersHaveTheirValues(t *testing.T) {
 		want   map[string]string
 	}{
 		"the values of the chart above": {
-			beside(below, service("web", "x")), nil, map[string]string{
+			mergeFiles(below, service("web", "x")), nil, map[string]string{
 				replicas: "web/values.yaml: replicas: 7 (base.replicas)",
 				steps:    "web/charts/base/values.yaml: steps: (canary.steps)",
 			},
 		},
 		"a values file": {
-			beside(below, service("web", "x"), map[string]string{"prod.yaml": "base:\n  canary:\n    steps:\n    - setWeight: 30\n    - setWeight: 60\n"}), []string{"prod.yaml"}, map[string]string{
+			mergeFiles(below, service("web", "x"), map[string]string{"prod.yaml": "base:\n  canary:\n    steps:\n    - setWeight: 30\n    - setWeight: 60\n"}), []string{"prod.yaml"}, map[string]string{
 				steps:                   "prod.yaml: steps: (base.canary.steps)",
 				steps + "[1].setWeight": "prod.yaml: - setWeight: 60 (base.canary.steps[1].setWeight)",
 				steps + "[1].pause":     "prod.yaml: - setWeight: 60 (base.canary.steps[1])",
 			},
 		},
 		"two charts that share one": {
-			beside(base, service("web", "file://../base"), service("api", "file://../base")), nil, map[string]string{
+			mergeFiles(base, service("web", "file://../base"), service("api", "file://../base")), nil, map[string]string{
 				steps: "base/values.yaml: steps: (canary.steps) shared",
 			},
 		},
 		"another name": {
-			beside(below, service("web", "x"), map[string]string{
+			mergeFiles(below, service("web", "x"), map[string]string{
 				"web/Chart.yaml":  "apiVersion: v2\nname: web\nversion: 1.0.0\ndependencies: [{name: base, version: 3.x.x, repository: x, alias: shop}]\n",
 				"web/values.yaml": "shop:\n  replicas: 9\n",
 			}), nil, map[string]string{
@@ -135,7 +135,7 @@ func TestChartsBelowOthersHaveTheirValues(t *testing.T) {
 			},
 		},
 		"globals": {
-			beside(below, service("web", "x"), map[string]string{
+			mergeFiles(below, service("web", "x"), map[string]string{
 				"web/values.yaml":                        "global:\n  canary:\n    steps: [{setWeight: 3}, {setWeight: 4}]\n",
 				"web/charts/base/templates/rollout.yaml": strings.Replace(base["base/templates/rollout.yaml"], ".Values.canary.steps", ".Values.global.canary.steps", 1),
 			}), nil, map[string]string{
@@ -143,7 +143,7 @@ func TestChartsBelowOthersHaveTheirValues(t *testing.T) {
 			},
 		},
 		"imported values": {
-			beside(below, map[string]string{
+			mergeFiles(below, map[string]string{
 				"web/Chart.yaml":                         "apiVersion: v2\nname: web\nversion: 1.0.0\ndependencies:\n- {name: base, version: 3.x.x, repository: x, import-values: [{child: canary, parent: shared.canary}]}\n",
 				"web/templates/rollout.yaml":             strings.Replace(plain("web"), "steps:\n      - setWeight: 5\n      - setWeight: 100\n", "steps: {{ toJson .Values.shared.canary.steps }}\n", 1),
 				"web/charts/base/templates/rollout.yaml": "",
@@ -173,12 +173,12 @@ func TestChartsBelowOthersHaveTheirValues(t *testing.T) {
 				t.Fatal(err)
 			}
 			for field, want := range c.want {
-				if got := said(t, dir, s.Origin(s.Fleet.Rollouts[0], field)); got != want {
+				if got := describeOrigin(t, dir, s.Origin(s.Objects.Rollouts[0], field)); got != want {
 					t.Errorf("%s: %s, want %s", field, got, want)
 				}
 			}
-			if len(s.Fleet.Problems) > 0 {
-				t.Errorf("problems %q", s.Fleet.Problems)
+			if len(s.Objects.Problems) > 0 {
+				t.Errorf("problems %q", s.Objects.Problems)
 			}
 		})
 	}
@@ -211,14 +211,14 @@ func TestCopiesOfAChartAreOne(t *testing.T) {
 	for name, text := range base {
 		unpacked["till/charts/"+name] = text
 	}
-	services := beside(service("cart", "x"), service("till", "x"), service("web", "x"), unpacked, map[string]string{"cart/charts/base-3.0.13.tgz": packed(t), "web/charts/base-3.0.13.tgz": packed(t)})
+	services := mergeFiles(service("cart", "x"), service("till", "x"), service("web", "x"), unpacked, map[string]string{"cart/charts/base-3.0.13.tgz": packed(t), "web/charts/base-3.0.13.tgz": packed(t)})
 	for name, c := range map[string]struct {
 		files map[string]string
 		want  Origin
 	}{
 		"copies alone":         {services, Origin{File: "cart/charts/base-3.0.13.tgz/values.yaml", Line: 13, Field: "canary.steps", Shared: true}},
-		"beside their source":  {beside(services, base), Origin{File: "base/values.yaml", Line: 13, Field: "canary.steps", Shared: true}},
-		"beside a later state": {beside(services, base, map[string]string{"base/values.yaml": "\n" + base["base/values.yaml"]}), Origin{File: "cart/charts/base-3.0.13.tgz/values.yaml", Line: 13, Field: "canary.steps", Shared: true}},
+		"beside their source":  {mergeFiles(services, base), Origin{File: "base/values.yaml", Line: 13, Field: "canary.steps", Shared: true}},
+		"beside a later state": {mergeFiles(services, base, map[string]string{"base/values.yaml": "\n" + base["base/values.yaml"]}), Origin{File: "cart/charts/base-3.0.13.tgz/values.yaml", Line: 13, Field: "canary.steps", Shared: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -227,7 +227,7 @@ func TestCopiesOfAChartAreOne(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, service := range []string{"cart", "till", "web"} {
-				if got := s.Origin(rollout(t, s.Fleet, service), "spec.strategy.canary.steps"); got != c.want {
+				if got := s.Origin(rollout(t, s.Objects, service), "spec.strategy.canary.steps"); got != c.want {
 					t.Errorf("%s: %+v, want %+v", service, got, c.want)
 				}
 			}
@@ -260,7 +260,7 @@ func BenchmarkOrigin(b *testing.B) {
 			b.Fatal(err)
 		}
 		inherited := 0
-		for _, ro := range s.Fleet.Rollouts {
+		for _, ro := range s.Objects.Rollouts {
 			for _, field := range []string{"spec.strategy.canary.steps", "spec.strategy.canary.minPodsPerReplicaSet", "spec.replicas"} {
 				if s.Origin(ro, field).File == "base/values.yaml" {
 					inherited++

@@ -17,9 +17,9 @@ import (
 // name further charts, so the caller repeats next until it returns nothing.
 type planner struct {
 	Options
-	charts *charts
-	found  *manifest.Found
-	free   []*loaded
+	charts *chartCache
+	found  *manifest.Parsed
+	free   []*loadedChart
 	// files caches values files, and taken holds the charts that are already planned or used as
 	// dependencies, both by real path. seen holds the manifest directories already read.
 	files       map[string]*values
@@ -31,18 +31,18 @@ type planner struct {
 	stages []func() error
 }
 
-func newPlanner(o Options, c *charts, found *manifest.Found) *planner {
+func newPlanner(o Options, c *chartCache, found *manifest.Parsed) *planner {
 	p := &planner{Options: o, charts: c, found: found, files: map[string]*values{}, taken: map[string]bool{}, seen: map[string]bool{}, names: map[string]bool{}}
 	p.stages = []func() error{
 		func() error {
 			p.load()
 			read := found.Objects
 			found.Objects = nil
-			p.take(read)
+			p.addObjects(read)
 			return nil
 		},
-		func() error { return p.bare(makesApplications) },
-		func() error { return p.bare(func(*loaded) bool { return true }) },
+		func() error { return p.planUnclaimed(mayCreateApplications) },
+		func() error { return p.planUnclaimed(func(*loadedChart) bool { return true }) },
 	}
 	return p
 }
@@ -85,7 +85,7 @@ func (p *planner) load() {
 }
 
 // mayCreateApplications reports whether a chart's templates mention Applications.
-func makesApplications(l *loaded) bool {
+func mayCreateApplications(l *loadedChart) bool {
 	for _, f := range l.chart.Templates {
 		if bytes.Contains(f.Data, []byte("kind: Application")) {
 			return true
@@ -96,9 +96,9 @@ func makesApplications(l *loaded) bool {
 
 // planUnclaimed plans the selected charts that no Application names, with the values files from the
 // command line.
-func (p *planner) bare(which func(*loaded) bool) error {
-	p.free = slices.DeleteFunc(p.free, func(l *loaded) bool { return p.taken[p.charts.repo.RealPath(l.dir)] })
-	all, err := sets(p.charts.repo, p.Values)
+func (p *planner) planUnclaimed(which func(*loadedChart) bool) error {
+	p.free = slices.DeleteFunc(p.free, func(l *loadedChart) bool { return p.taken[p.charts.repo.RealPath(l.dir)] })
+	all, err := expandPatterns(p.charts.repo, p.Values)
 	if err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func (p *planner) bare(which func(*loaded) bool) error {
 		return errors.New("values files are given, and there is no chart to render with them: expected a directory with Chart.yaml")
 	}
 	outside := func(file string) bool { return p.owner(file) == "" }
-	if len(p.free) > 1 && slices.ContainsFunc(all, func(s set) bool { return slices.ContainsFunc(s.matched, outside) }) {
+	if len(p.free) > 1 && slices.ContainsFunc(all, func(s fileSet) bool { return slices.ContainsFunc(s.matched, outside) }) {
 		return fmt.Errorf("values files with wildcards are for one chart, and there are %d, such as %s and %s: name the one that is meant", len(p.free), p.free[0].dir, p.free[1].dir)
 	}
 	for _, l := range p.free {
@@ -116,7 +116,7 @@ func (p *planner) bare(which func(*loaded) bool) error {
 		}
 		p.taken[p.charts.repo.RealPath(l.dir)] = true
 		for _, s := range all {
-			if err := p.with(l, s); err != nil {
+			if err := p.planRelease(l, s); err != nil {
 				return err
 			}
 		}
@@ -126,7 +126,7 @@ func (p *planner) bare(which func(*loaded) bool) error {
 
 // reportUnusedValues reports values-*.yaml files that no rendering uses, because they are probably
 // deployed.
-func (p *planner) forgotten() {
+func (p *planner) reportUnusedValues() {
 	for _, dir := range p.found.Charts {
 		l := p.charts.load(dir)
 		if l.err != nil || l.chart.Metadata.Type == "library" {
@@ -140,7 +140,7 @@ func (p *planner) forgotten() {
 			}
 		}
 		if len(left) > 0 {
-			p.found.Unseen = append(p.found.Unseen, manifest.Remark{Place: path.Join(dir, chartFile), Text: "the chart is not rendered with " + strings.Join(left, ", ") + ": name with --values what it is deployed with"})
+			p.found.Unavailable = append(p.found.Unavailable, manifest.Remark{Place: path.Join(dir, chartFile), Text: "the chart is not rendered with " + strings.Join(left, ", ") + ": name with --values what it is deployed with"})
 		}
 	}
 }
@@ -157,7 +157,7 @@ func (p *planner) owner(file string) string {
 }
 
 // planRelease plans a chart with a set of values files, unless the set belongs to another chart.
-func (p *planner) with(l *loaded, s set) error {
+func (p *planner) planRelease(l *loadedChart, s fileSet) error {
 	r := &rendering{chart: l, charts: p.charts, file: path.Join(l.dir, chartFile), line: 1, name: l.dir}
 	for _, file := range s.files {
 		if owner := p.owner(file); owner != "" && owner != l.dir {
@@ -195,7 +195,7 @@ func (p *planner) add(r *rendering) {
 	for _, v := range r.values {
 		v.from.readers++
 	}
-	p.charts.count(r.chart.chart)
+	p.charts.countRendering(r.chart.chart)
 	p.planned = append(p.planned, r)
 }
 
@@ -218,7 +218,7 @@ func (p *planner) values(name string) (*values, error) {
 }
 
 // isAboutValuesFile reports whether a problem only says that a values file is not a manifest.
-func (p *planner) explained(problem manifest.Remark) bool {
+func (p *planner) isAboutValuesFile(problem manifest.Remark) bool {
 	file, _, _ := strings.Cut(problem.Place, ":")
 	return p.files[p.charts.repo.RealPath(file)] != nil
 }

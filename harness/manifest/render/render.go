@@ -50,17 +50,17 @@ type Options struct {
 
 // Source holds rendered objects and can trace their fields to files.
 type Source struct {
-	Fleet *manifest.Fleet
+	Objects *manifest.Set
 
-	charts  *charts
-	origins map[*unstructured.Unstructured]origin
+	charts  *chartCache
+	origins map[*unstructured.Unstructured]objectRef
 
 	mu     sync.Mutex
 	traces []*trace // the most recent ones
 }
 
 // objectRef identifies an object by its rendering, its template and its index in the output.
-type origin struct {
+type objectRef struct {
 	*rendering
 	template string
 	item     int
@@ -84,8 +84,8 @@ func Read(ctx context.Context, paths []string, o Options) (*Source, error) {
 		}
 	}
 	helm := sandbox.NewPool[helmJob, map[string]string](ctx, helmSandbox)
-	s := &Source{charts: newCharts(repo, helm, o.Timeout), origins: map[*unstructured.Unstructured]origin{}}
-	if s.Fleet, err = s.read(ctx, paths, o); err != nil {
+	s := &Source{charts: newChartCache(repo, helm, o.Timeout), origins: map[*unstructured.Unstructured]objectRef{}}
+	if s.Objects, err = s.read(ctx, paths, o); err != nil {
 		s.Close()
 		return nil, err
 	}
@@ -105,7 +105,7 @@ func (s *Source) Text(file string) string {
 	return string(text)
 }
 
-func (s *Source) read(ctx context.Context, paths []string, o Options) (*manifest.Fleet, error) {
+func (s *Source) read(ctx context.Context, paths []string, o Options) (*manifest.Set, error) {
 	found, err := manifest.Collect(s.charts.repo, paths...)
 	if err != nil {
 		return nil, err
@@ -128,11 +128,11 @@ func (s *Source) read(ctx context.Context, paths []string, o Options) (*manifest
 		if err != nil {
 			return nil, err
 		}
-		p.take(made)
+		p.addObjects(made)
 	}
-	p.forgotten()
-	found.Problems = slices.Concat(slices.DeleteFunc(found.Problems, p.explained), s.charts.problems, failed.remarks())
-	f, err := found.Fleet(o.Namespace)
+	p.reportUnusedValues()
+	found.Problems = slices.Concat(slices.DeleteFunc(found.Problems, p.isAboutValuesFile), s.charts.problems, failed.remarks())
+	f, err := found.Group(o.Namespace)
 	if err != nil && len(p.names) > 0 {
 		return nil, fmt.Errorf("no chart makes a Rollout with these values, of %d that were rendered; %w", len(p.names), err)
 	}
@@ -171,7 +171,7 @@ func (s *Source) render(ctx context.Context, all []*rendering, failed *problems)
 					o.SetNamespace(r.namespace)
 				}
 				out = append(out, o)
-				s.origins[o.Unstructured] = origin{r, one.template, item}
+				s.origins[o.Unstructured] = objectRef{r, one.template, item}
 			}
 		}
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // mergeFiles merges file sets. Later files replace earlier ones.
-func beside(files map[string]string, more ...map[string]string) map[string]string {
+func mergeFiles(files map[string]string, more ...map[string]string) map[string]string {
 	out := map[string]string{}
 	for _, some := range append([]map[string]string{files}, more...) {
 		for name, text := range some {
@@ -22,10 +22,10 @@ func beside(files map[string]string, more ...map[string]string) map[string]strin
 }
 
 // names returns the Rollouts with their locations.
-func names(f *manifest.Fleet) []string {
+func names(f *manifest.Set) []string {
 	var out []string
 	for _, ro := range f.Rollouts {
-		out = append(out, ro.GetNamespace()+"/"+ro.GetName()+" "+ro.Place())
+		out = append(out, ro.GetNamespace()+"/"+ro.GetName()+" "+ro.Location())
 	}
 	slices.Sort(out)
 	return out
@@ -67,38 +67,38 @@ func TestWhatIsRendered(t *testing.T) {
 			files: base, options: Options{Release: "cart", Namespace: "shop"}, want: []string{"shop/cart base/Chart.yaml:1"},
 		},
 		"manifests beside a chart": {
-			files: beside(base, map[string]string{"x/till.yaml": plain("till")}), want: []string{"default/base base/Chart.yaml:1", "default/till x/till.yaml:1"},
+			files: mergeFiles(base, map[string]string{"x/till.yaml": plain("till")}), want: []string{"default/base base/Chart.yaml:1", "default/till x/till.yaml:1"},
 		},
 		"several values files in order": {
-			files:   beside(base, map[string]string{"a.yaml": "name: a\n", "b.yaml": "name: b\n"}),
+			files:   mergeFiles(base, map[string]string{"a.yaml": "name: a\n", "b.yaml": "name: b\n"}),
 			options: Options{Values: []string{"a.yaml", "b.yaml"}}, want: []string{"default/b base/Chart.yaml:1"},
 		},
 		"a chart beside the one that needs it": {
-			files: beside(base, service("web", "file://../base")), want: []string{"default/web web/Chart.yaml:1"},
+			files: mergeFiles(base, service("web", "file://../base")), want: []string{"default/web web/Chart.yaml:1"},
 		},
 		"a chart below the one that needs it": {
-			files: beside(vendored, service("web", "https://charts.example.com")), want: []string{"default/web web/Chart.yaml:1"},
+			files: mergeFiles(vendored, service("web", "https://charts.example.com")), want: []string{"default/web web/Chart.yaml:1"},
 		},
 		"a chart that nobody has": {
-			files:    beside(service("web", "https://charts.example.com"), map[string]string{"x.yaml": plain("till")}),
+			files:    mergeFiles(service("web", "https://charts.example.com"), map[string]string{"x.yaml": plain("till")}),
 			want:     []string{"default/till x.yaml:1"},
 			problems: []string{"web/Chart.yaml:5: the chart is rendered without its dependency base 3.x.x, which is not below charts/: run helm dependency build"},
 		},
 		"values files that nobody names": {
-			files:  beside(base, map[string]string{"base/values-prod.yaml": "replicas: 9\n", "base/values-stage.yaml": "replicas: 1\n"}),
+			files:  mergeFiles(base, map[string]string{"base/values-prod.yaml": "replicas: 9\n", "base/values-stage.yaml": "replicas: 1\n"}),
 			want:   []string{"default/base base/Chart.yaml:1"},
 			unseen: []string{"base/Chart.yaml: the chart is not rendered with values-prod.yaml, values-stage.yaml: name with --values what it is deployed with"},
 		},
 		"a schema that would have to be fetched": {
-			files: beside(base, map[string]string{"base/values.schema.json": `{"$ref": "https://schemas.example.invalid/x.json"}`}), want: []string{"default/base base/Chart.yaml:1"},
+			files: mergeFiles(base, map[string]string{"base/values.schema.json": `{"$ref": "https://schemas.example.invalid/x.json"}`}), want: []string{"default/base base/Chart.yaml:1"},
 		},
 		"a broken template": {
-			files:    beside(base, map[string]string{"base/templates/x.yaml": "a: 1\nb: {{ fail \"name is missing\" }}\n", "x.yaml": plain("till")}),
+			files:    mergeFiles(base, map[string]string{"base/templates/x.yaml": "a: 1\nb: {{ fail \"name is missing\" }}\n", "x.yaml": plain("till")}),
 			want:     []string{"default/till x.yaml:1"},
 			problems: []string{"base/templates/x.yaml:2: cannot be rendered: name is missing"},
 		},
 		"a template that gives no YAML": {
-			files:    beside(base, map[string]string{"base/templates/x.yaml": "a: b: c\n"}),
+			files:    mergeFiles(base, map[string]string{"base/templates/x.yaml": "a: b: c\n"}),
 			want:     []string{"default/base base/Chart.yaml:1"},
 			problems: []string{"base/templates/x.yaml: cannot be rendered: line 1 of what it gives: yaml: mapping values are not allowed in this context"},
 		},
@@ -118,13 +118,13 @@ func TestWhatIsRendered(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := names(s.Fleet); !slices.Equal(got, c.want) {
+			if got := names(s.Objects); !slices.Equal(got, c.want) {
 				t.Errorf("Rollouts %q, want %q", got, c.want)
 			}
-			if got := texts(s.Fleet.Problems); !slices.Equal(got, c.problems) {
+			if got := texts(s.Objects.Problems); !slices.Equal(got, c.problems) {
 				t.Errorf("problems %q, want %q", got, c.problems)
 			}
-			if got := texts(s.Fleet.Unseen); !slices.Equal(got, c.unseen) {
+			if got := texts(s.Objects.Unavailable); !slices.Equal(got, c.unseen) {
 				t.Errorf("unseen %q, want %q", got, c.unseen)
 			}
 		})
@@ -133,7 +133,7 @@ func TestWhatIsRendered(t *testing.T) {
 
 func TestWildcardsMakeRenderings(t *testing.T) {
 	t.Parallel()
-	dir := write(t, beside(base, map[string]string{
+	dir := write(t, mergeFiles(base, map[string]string{
 		"all.yaml": "replicas: 4\n", "services/cart/values.yaml": "{}\n", "services/cart/prod.yaml": "name: cart-live\n", "services/till/values.yaml": "{}\n",
 		"env/prod/cart.yaml": "{}\n", "env/stage/cart.yaml": "{}\n", "env/prod/till.yaml": "{}\n", "env/prod/bare.yaml": "{}\n",
 	}))
@@ -164,17 +164,17 @@ func TestWildcardsMakeRenderings(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := names(s.Fleet); !slices.Equal(got, c.want) || len(s.Fleet.Problems) > 0 {
-				t.Errorf("Rollouts %q, want %q; problems %q", got, c.want, s.Fleet.Problems)
+			if got := names(s.Objects); !slices.Equal(got, c.want) || len(s.Objects.Problems) > 0 {
+				t.Errorf("Rollouts %q, want %q; problems %q", got, c.want, s.Objects.Problems)
 			}
 		})
 	}
 }
 
 // Invalid arguments produce a one-line error.
-func TestAWrongQuestionIsSaid(t *testing.T) {
+func TestInvalidArguments(t *testing.T) {
 	t.Parallel()
-	dir := write(t, beside(base, service("web", "x"), map[string]string{"x.yaml": plain("till"), "bad.yaml": "a: [\n", "services/cart/values.yaml": "{}\n"}))
+	dir := write(t, mergeFiles(base, service("web", "x"), map[string]string{"x.yaml": plain("till"), "bad.yaml": "a: [\n", "services/cart/values.yaml": "{}\n"}))
 	if err := os.Mkdir(filepath.Join(dir, "empty"), 0o755); err != nil {
 		t.Fatal(err)
 	}

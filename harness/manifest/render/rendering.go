@@ -22,8 +22,8 @@ type rendering struct {
 	name, with, file string
 	line             int
 
-	charts             *charts
-	chart              *loaded
+	charts             *chartCache
+	chart              *loadedChart
 	values             []*values
 	release, namespace string
 }
@@ -42,7 +42,7 @@ func (e *templateError) Error() string { return e.place + ": " + e.text }
 
 // capabilities describes a current cluster with the APIs that Rollouts commonly use. Charts omit
 // objects whose API the cluster does not have.
-var able = &common.Capabilities{
+var capabilities = &common.Capabilities{
 	KubeVersion: common.KubeVersion{Version: "v1.34.0", Major: "1", Minor: "34"},
 	HelmVersion: common.DefaultCapabilities.HelmVersion,
 	APIVersions: slices.Concat(common.DefaultVersionSet, common.VersionSet{
@@ -58,8 +58,8 @@ var able = &common.Capabilities{
 // prepare returns the chart as Helm changes it for these values, and the values that templates
 // see. It is not limited, so call it only after the sandbox has done the same.
 func (r *rendering) prepare() (*chart.Chart, common.Values, error) {
-	c := copied(r.chart.chart)
-	config, err := merged(r.values)
+	c := cloneChart(r.chart.chart)
+	config, err := mergeValues(r.values)
 	if err != nil {
 		return c, nil, err
 	}
@@ -82,13 +82,13 @@ func (r *rendering) run(c *chart.Chart, values map[string]any, prepared bool) (m
 
 // objects renders the release and returns its objects, grouped by template.
 func (r *rendering) objects() ([]output, error) {
-	config, err := merged(r.values)
+	config, err := mergeValues(r.values)
 	if err != nil {
 		return nil, err
 	}
 	files, err := r.run(r.chart.chart, config, false)
 	if err != nil {
-		return nil, r.failed(err)
+		return nil, r.locateError(err)
 	}
 	var out []output
 	var objects []manifest.Object
@@ -116,12 +116,12 @@ func (r *rendering) output(name, text string) output {
 }
 
 // errorLocation matches the template and line in an error of Helm's engine.
-var located = regexp.MustCompile(`\(?([\w./-]+/(?:templates|charts)/[\w./-]+):(\d+)(?::\d+)?\)?:?`)
+var errorLocation = regexp.MustCompile(`\(?([\w./-]+/(?:templates|charts)/[\w./-]+):(\d+)(?::\d+)?\)?:?`)
 
 // locateError replaces Helm's template name in an error with the source file.
-func (r *rendering) failed(err error) error {
+func (r *rendering) locateError(err error) error {
 	text := oneLine(err)
-	if at := located.FindStringSubmatchIndex(text); at != nil {
+	if at := errorLocation.FindStringSubmatchIndex(text); at != nil {
 		place := r.templateFile(text[at[2]:at[3]]) + ":" + text[at[4]:at[5]]
 		return &templateError{place, strings.TrimSpace(text[at[1]:])}
 	}

@@ -19,7 +19,7 @@ type repository struct {
 }
 
 // repositoryOf returns the repository that contains a file. Without Git, Options.Dir is its root.
-func (c *charts) repositoryOf(file string) repository {
+func (c *chartCache) repositoryOf(file string) repository {
 	top, ok := c.repo.GitTop(path.Dir(file))
 	if !ok {
 		return repository{root: "."}
@@ -45,26 +45,26 @@ func remotes(git string) []string {
 			within = strings.HasPrefix(line, "[remote ")
 		}
 		if name, address, ok := strings.Cut(line, "="); ok && within && strings.TrimSpace(name) == "url" {
-			out = append(out, called(strings.TrimSpace(address)))
+			out = append(out, repoName(strings.TrimSpace(address)))
 		}
 	}
 	return out
 }
 
 // repoName returns the last path element of a repository URL, which forks and mirrors share.
-func called(address string) string {
+func repoName(address string) string {
 	address = strings.TrimSuffix(strings.TrimRight(address, "/"), ".git")
 	return strings.ToLower(address[strings.LastIndexAny(address, "/:")+1:])
 }
 
 // matchesURL reports whether a URL may refer to this repository. Without known remotes, every URL
 // may.
-func (r repository) is(address string) bool {
-	return len(r.names) == 0 || slices.Contains(r.names, called(address))
+func (r repository) matchesURL(address string) bool {
+	return len(r.names) == 0 || slices.Contains(r.names, repoName(address))
 }
 
 // contains reports whether a path relative to Options.Dir is inside the repository.
-func (r repository) has(name string) bool {
+func (r repository) contains(name string) bool {
 	below, within := strings.CutPrefix(name, r.root+"/")
 	return (within || name == r.root || r.root == ".") && below != ".." && !strings.HasPrefix(below, "../")
 }

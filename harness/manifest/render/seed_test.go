@@ -183,12 +183,12 @@ func TestOneCommandRendersEveryService(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(s.Fleet.Rollouts) != 310 || len(s.Fleet.Problems) > 0 {
-		t.Fatalf("%d Rollouts, problems %v", len(s.Fleet.Rollouts), s.Fleet.Problems)
+	if len(s.Objects.Rollouts) != 310 || len(s.Objects.Problems) > 0 {
+		t.Fatalf("%d Rollouts, problems %v", len(s.Objects.Rollouts), s.Objects.Problems)
 	}
-	first := s.Fleet.Rollouts[0]
-	if first.String() != "Rollout default/s000" || first.Place() != "services/s000/values.yaml:1" || first.Doubt != "" {
-		t.Errorf("%s of %s: %s", first, first.Place(), first.Doubt)
+	first := s.Objects.Rollouts[0]
+	if first.String() != "Rollout default/s000" || first.Location() != "services/s000/values.yaml:1" || first.UnhealthyReason != "" {
+		t.Errorf("%s of %s: %s", first, first.Location(), first.UnhealthyReason)
 	}
 	if steps := strings.Count(fmt.Sprint(first.Object["spec"]), "setWeight"); steps != 1 {
 		t.Errorf("%d weights in %v", steps, first.Object)

@@ -16,7 +16,7 @@ type insertion struct {
 }
 
 // insertAll applies insertions to a template.
-func inserted(text []byte, all []insertion) []byte {
+func insertAll(text []byte, all []insertion) []byte {
 	slices.SortStableFunc(all, func(a, b insertion) int { return cmp.Compare(a.at, b.at) })
 	var out bytes.Buffer
 	from := 0
@@ -30,15 +30,15 @@ func inserted(text []byte, all []insertion) []byte {
 }
 
 // parsedTemplate holds a template and its literal text nodes.
-type shape struct {
+type parsedTemplate struct {
 	text    []byte
 	written []*parse.TextNode
 }
 
 // parseTemplate parses a template. After a syntax error the result has no nodes; Helm reports the
 // error.
-func shapeOf(text []byte) shape {
-	s := shape{text: text}
+func parseTemplate(text []byte) parsedTemplate {
+	s := parsedTemplate{text: text}
 	tree, all := parse.New("template"), map[string]*parse.Tree{}
 	tree.Mode = parse.SkipFuncCheck
 	if _, err := tree.Parse(string(text), "", "", all); err != nil {
@@ -50,7 +50,7 @@ func shapeOf(text []byte) shape {
 	return s
 }
 
-func (s *shape) add(list *parse.ListNode) {
+func (s *parsedTemplate) add(list *parse.ListNode) {
 	if list == nil {
 		return
 	}
@@ -72,19 +72,19 @@ func (s *shape) add(list *parse.ListNode) {
 }
 
 // fieldStart matches the start of a line that holds a YAML key.
-var field = regexp.MustCompile(`(?m)^[ \t]*((?:- +)*["']?[\w./-]+["']?:(?:\s|$))`)
+var fieldStart = regexp.MustCompile(`(?m)^[ \t]*((?:- +)*["']?[\w./-]+["']?:(?:\s|$))`)
 
 // marked returns the template with a mark before each YAML key. The mark holds the file number and
 // the line.
-func (s shape) marked(file int) []byte {
+func (s parsedTemplate) marked(file int) []byte {
 	var marks []insertion
 	for _, node := range s.written {
-		for _, found := range field.FindAllSubmatchIndex(node.Text, -1) {
+		for _, found := range fieldStart.FindAllSubmatchIndex(node.Text, -1) {
 			at := int(node.Pos) + found[2]
 			marks = append(marks, insertion{at, fmt.Sprintf("\ue000%d:%d\ue001", file, 1+bytes.Count(s.text[:at], []byte("\n")))})
 		}
 	}
-	return inserted(s.text, marks)
+	return insertAll(s.text, marks)
 }
 
 // mark matches the marks that marked inserts.

@@ -17,15 +17,15 @@ import (
 // trace finds the origins of one object's fields by experiment, because templates are programs: a
 // value determines a field if changing the value changes the field.
 type trace struct {
-	origin
+	objectRef
 	object map[string]any
 
 	once     sync.Once
 	prepared *chart.Chart
 	seen     common.Values // the values that templates see
-	lines    marks
+	lines    lineMap
 	// subchartPath is the values path of the subchart that contains the template.
-	within []string
+	subchartPath []string
 }
 
 func (t *trace) begin() {
@@ -35,37 +35,37 @@ func (t *trace) begin() {
 	}
 	t.seen = seen
 	above, _, _ := strings.Cut(t.template, "/templates/")
-	t.within = strings.Split(above, "/charts/")[1:]
+	t.subchartPath = strings.Split(above, "/charts/")[1:]
 	var ok bool
-	for _, t.prepared = range []*chart.Chart{only(whole, t.template), whole} {
-		if t.lines, ok = t.mark(t.prepared); ok {
+	for _, t.prepared = range []*chart.Chart{onlyTemplate(whole, t.template), whole} {
+		if t.lines, ok = t.mapLines(t.prepared); ok {
 			return
 		}
 	}
 }
 
 // originOf returns the origin of a field.
-func (t *trace) decides(want []string) Origin {
+func (t *trace) originOf(want []string) Origin {
 	t.once.Do(t.begin)
 	there := len(want)
 	for ; there > 0; there-- {
-		if _, ok := at(t.object, want[:there]); ok {
+		if _, ok := valueAt(t.object, want[:there]); ok {
 			break
 		}
 	}
-	if from, depth := t.copied(want[:there]); from != nil {
-		found, _ := t.written(slices.Concat(from, want[depth:]), len(from))
+	if from, depth := t.findCopySource(want[:there]); from != nil {
+		found, _ := t.lastWriter(slices.Concat(from, want[depth:]), len(from))
 		return found
 	}
-	return t.last(t.made(want), t.lines.of(want[:there]))
+	return t.lastOrigin(t.findInputs(want), t.lines.of(want[:there]))
 }
 
 // lastOrigin returns the origin with the highest precedence among values paths, or else none.
-func (t *trace) last(paths [][]string, none Origin) Origin {
+func (t *trace) lastOrigin(paths [][]string, none Origin) Origin {
 	var common []string
 	layer := -1
 	for _, path := range paths {
-		found, i := t.written(path, len(path))
+		found, i := t.lastWriter(path, len(path))
 		switch {
 		case found.File == "" || i < layer:
 		case i > layer:
@@ -75,9 +75,9 @@ func (t *trace) last(paths [][]string, none Origin) Origin {
 			for same < min(len(common), len(path)) && common[same] == path[same] {
 				same++
 			}
-			if same > len(t.within) {
+			if same > len(t.subchartPath) {
 				common = path[:same]
-				none, _ = t.written(common, same)
+				none, _ = t.lastWriter(common, same)
 			}
 		}
 	}
@@ -87,31 +87,31 @@ func (t *trace) last(paths [][]string, none Origin) Origin {
 // findCopySource finds the value that a field or one of its ancestors is copied from, and the depth
 // of that ancestor. It tries larger values first, because many values equal 2 but few equal a whole
 // list.
-func (t *trace) copied(want []string) ([]string, int) {
+func (t *trace) findCopySource(want []string) ([]string, int) {
 	for depth := len(want); depth > 0; depth-- {
-		if v, _ := at(t.object, want[:depth]); size(v) > 1 {
-			if from := t.equal(want[:depth], v); from != nil {
+		if v, _ := valueAt(t.object, want[:depth]); leafCount(v) > 1 {
+			if from := t.findEqualValue(want[:depth], v); from != nil {
 				return from, depth
 			}
 		}
 	}
-	if v, _ := at(t.object, want); len(want) > 0 && size(v) <= 1 {
-		return t.equal(want, v), len(want)
+	if v, _ := valueAt(t.object, want); len(want) > 0 && leafCount(v) <= 1 {
+		return t.findEqualValue(want, v), len(want)
 	}
 	return nil, 0
 }
 
 // findEqualValue finds a value that equals a field and affects it.
-func (t *trace) equal(want []string, v any) []string {
+func (t *trace) findEqualValue(want []string, v any) []string {
 	var same [][]string
-	t.each(func(path []string, value any) {
+	t.eachValue(func(path []string, value any) {
 		if equal(v, value) {
 			same = append(same, path)
 		}
 	})
-	slices.SortStableFunc(same, func(a, b []string) int { return alike(b, want) - alike(a, want) })
+	slices.SortStableFunc(same, func(a, b []string) int { return commonSuffixLength(b, want) - commonSuffixLength(a, want) })
 	for _, path := range same {
-		if len(t.changing(want, [][]string{path})) > 0 {
+		if len(t.affectingPaths(want, [][]string{path})) > 0 {
 			return path
 		}
 	}
@@ -119,7 +119,7 @@ func (t *trace) equal(want []string, v any) []string {
 }
 
 // commonSuffixLength returns how many trailing elements two paths share.
-func alike(a, b []string) int {
+func commonSuffixLength(a, b []string) int {
 	n := 0
 	for n < min(len(a), len(b)) && a[len(a)-1-n] == b[len(b)-1-n] {
 		n++
@@ -128,23 +128,23 @@ func alike(a, b []string) int {
 }
 
 // findInputs finds the values that a field is computed from, or that make the template omit it.
-func (t *trace) made(want []string) [][]string {
-	_, there := at(t.object, want)
+func (t *trace) findInputs(want []string) [][]string {
+	_, there := valueAt(t.object, want)
 	var plain, switches [][]string
-	t.each(func(path []string, value any) {
+	t.eachValue(func(path []string, value any) {
 		_, isSwitch := value.(bool)
 		switch {
-		case size(value) != 1 || !there && !empty(value): // a value that is set cannot be why a field is omitted
+		case leafCount(value) != 1 || !there && !isFalsy(value): // a value that is set cannot be why a field is omitted
 		case isSwitch:
 			switches = append(switches, path)
 		default:
 			plain = append(plain, path)
 		}
 	})
-	if out := t.changing(want, plain); len(out) > 0 {
+	if out := t.affectingPaths(want, plain); len(out) > 0 {
 		return out
 	}
-	return t.changing(want, switches)
+	return t.affectingPaths(want, switches)
 }
 
 // maxTests limits how often a chart is rendered to trace one field.
@@ -152,10 +152,10 @@ const maxTests = 300
 
 // affectingPaths returns the values paths that each change a field, using bisection. Results are
 // cached by template line for all releases.
-func (t *trace) changing(want []string, paths [][]string) [][]string {
+func (t *trace) affectingPaths(want []string, paths [][]string) [][]string {
 	line := t.lines.of(want)
 	name := func(path []string) string {
-		return fmt.Sprintf("%s:%d %q %q", line.File, line.Line, want, path[len(t.within):])
+		return fmt.Sprintf("%s:%d %q %q", line.File, line.Line, want, path[len(t.subchartPath):])
 	}
 	var open [][]string
 	for _, path := range paths {
@@ -187,14 +187,14 @@ func (t *trace) changing(want []string, paths [][]string) [][]string {
 	})
 }
 
-func (c *charts) rule(name string) (yes, known bool) {
+func (c *chartCache) rule(name string) (yes, known bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	yes, known = c.rules[name]
 	return yes, known
 }
 
-func (c *charts) learn(name string, yes bool) {
+func (c *chartCache) learn(name string, yes bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.rules[name] = yes
@@ -209,16 +209,16 @@ const (
 
 // test renders the object with changed values at the given paths and returns the effect on a field.
 func (t *trace) test(want []string, paths [][]string) int {
-	files, err := t.run(t.prepared, t.with(paths), true)
+	files, err := t.run(t.prepared, t.changedValues(paths), true)
 	if err != nil {
 		return lost
 	}
-	before, was := at(t.object, want)
+	before, was := valueAt(t.object, want)
 	found := manifest.Parse(t.template, []byte(files[t.template])).Objects
 	if len(found) <= t.item {
 		return lost
 	}
-	now, is := at(found[t.item].Object, want)
+	now, is := valueAt(found[t.item].Object, want)
 	switch {
 	case is == was && equal(before, now):
 		return unchanged
@@ -229,19 +229,19 @@ func (t *trace) test(want []string, paths [][]string) int {
 }
 
 // changedValues returns a copy of the values with changes at the given paths.
-func (t *trace) with(paths [][]string) map[string]any {
-	values := cloned(t.seen)
+func (t *trace) changedValues(paths [][]string) map[string]any {
+	values := cloneValue(t.seen)
 	for _, path := range paths {
-		values = with(values, path, other)
+		values = replaceAt(values, path, perturb)
 	}
 	return values.(map[string]any)
 }
 
 // eachValue visits the values that the template sees, sorted by name.
-func (t *trace) each(visit func(path []string, value any)) {
+func (t *trace) eachValue(visit func(path []string, value any)) {
 	var below func(path []string, value any)
 	below = func(path []string, value any) {
-		if len(path) > len(t.within) {
+		if len(path) > len(t.subchartPath) {
 			visit(path, value)
 		}
 		switch value := value.(type) {
@@ -255,8 +255,8 @@ func (t *trace) each(visit func(path []string, value any)) {
 			}
 		}
 	}
-	values := cloned(t.seen)
-	if value, ok := at(values, t.within); ok {
-		below(t.within, value)
+	values := cloneValue(t.seen)
+	if value, ok := valueAt(values, t.subchartPath); ok {
+		below(t.subchartPath, value)
 	}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // valueAt returns the value at a path in an object or in values.
-func at(value any, path []string) (any, bool) {
+func valueAt(value any, path []string) (any, bool) {
 	for _, name := range path {
 		switch v := value.(type) {
 		case map[string]any:
@@ -32,20 +32,20 @@ func at(value any, path []string) (any, bool) {
 }
 
 // cloneValue returns a deep copy of a value.
-func cloned(value any) any {
+func cloneValue(value any) any {
 	switch v := value.(type) {
 	case common.Values:
-		return cloned(map[string]any(v))
+		return cloneValue(map[string]any(v))
 	case map[string]any:
 		out := make(map[string]any, len(v))
 		for name, below := range v {
-			out[name] = cloned(below)
+			out[name] = cloneValue(below)
 		}
 		return out
 	case []any:
 		out := make([]any, len(v))
 		for i, item := range v {
-			out[i] = cloned(item)
+			out[i] = cloneValue(item)
 		}
 		return out
 	}
@@ -53,16 +53,16 @@ func cloned(value any) any {
 }
 
 // replaceAt applies change to the value at a path.
-func with(value any, path []string, change func(any) any) any {
+func replaceAt(value any, path []string, change func(any) any) any {
 	if len(path) == 0 {
 		return change(value)
 	}
 	switch v := value.(type) {
 	case map[string]any:
-		v[path[0]] = with(v[path[0]], path[1:], change)
+		v[path[0]] = replaceAt(v[path[0]], path[1:], change)
 	case []any:
 		if i, err := strconv.Atoi(path[0]); err == nil && i < len(v) {
-			v[i] = with(v[i], path[1:], change)
+			v[i] = replaceAt(v[i], path[1:], change)
 		}
 	}
 	return value
@@ -70,18 +70,18 @@ func with(value any, path []string, change func(any) any) any {
 
 // perturb returns a different value of the same type. It keeps the format of versions, durations
 // and quantities.
-func other(value any) any {
+func perturb(value any) any {
 	switch v := value.(type) {
 	case map[string]any:
 		for name, below := range v {
-			v[name] = other(below)
+			v[name] = perturb(below)
 		}
 		if len(v) == 0 {
 			v["reckon"] = "x"
 		}
 	case []any:
 		for i, item := range v {
-			v[i] = other(item)
+			v[i] = perturb(item)
 		}
 		if len(v) == 0 {
 			return []any{"x"}
@@ -104,23 +104,23 @@ func other(value any) any {
 }
 
 // leafCount returns the number of leaves in a value, at least 1.
-func size(value any) int {
+func leafCount(value any) int {
 	n := 0
 	switch v := value.(type) {
 	case map[string]any:
 		for _, below := range v {
-			n += size(below)
+			n += leafCount(below)
 		}
 	case []any:
 		for _, item := range v {
-			n += size(item)
+			n += leafCount(item)
 		}
 	}
 	return max(n, 1)
 }
 
 // isFalsy reports whether a template's "if" treats a value as false.
-func empty(value any) bool {
+func isFalsy(value any) bool {
 	switch v := value.(type) {
 	case map[string]any:
 		return len(v) == 0

@@ -25,7 +25,7 @@ type values struct {
 	// set, if not nil, modifies the values merged so far, as --set does.
 	set func(into map[string]any) error
 	// find returns the position of a path.
-	find func(path ...string) yamlpos.Place
+	find func(path ...string) yamlpos.Position
 }
 
 // readValues parses values as Helm does. The text starts at the given line of its file.
@@ -35,22 +35,22 @@ func readValues(from *file, text []byte, line int) (*values, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", from.name, err)
 	}
-	parsed := sync.OnceValue(func() *yamlpos.Text {
+	parsed := sync.OnceValue(func() *yamlpos.Source {
 		out, _ := yamlpos.Parse(text, line) // Helm has parsed it
 		return out
 	})
-	return &values{from: from, content: content, find: func(path ...string) yamlpos.Place { return parsed().Find(path...) }}, nil
+	return &values{from: from, content: content, find: func(path ...string) yamlpos.Position { return parsed().Find(path...) }}, nil
 }
 
 // mergeValues merges sources as Helm does: maps key by key, and otherwise the last value wins.
-func merged(all []*values) (map[string]any, error) {
+func mergeValues(all []*values) (map[string]any, error) {
 	out := map[string]any{}
 	for _, v := range all {
 		out = loader.MergeMaps(out, v.content)
 		if v.set == nil {
 			continue
 		}
-		out = cloned(out).(map[string]any)
+		out = cloneValue(out).(map[string]any)
 		if err := v.set(out); err != nil {
 			return nil, err
 		}
@@ -59,7 +59,7 @@ func merged(all []*values) (map[string]any, error) {
 }
 
 // fileSet holds the values files of one release, in order, and the text that each wildcard matched.
-type set struct {
+type fileSet struct {
 	names map[string]string
 	files []string
 	// matched are the files that a wildcard selected.
@@ -70,7 +70,7 @@ type set struct {
 var wildcard = regexp.MustCompile(`\*\*/?|\*|\?|\{[A-Za-z][\w-]*\}`)
 
 // wildcardRegexps translates wildcards. The remaining ones, * and {name}, match one path element.
-var anything = map[string]string{"**/": `((?:[^/]+/)*)`, "**": `(.+)`, "?": `([^/])`}
+var wildcardRegexps = map[string]string{"**/": `((?:[^/]+/)*)`, "**": `(.+)`, "?": `([^/])`}
 
 // pattern is an argument of --values: a file name, possibly with wildcards.
 type pattern struct {
@@ -94,7 +94,7 @@ func compile(text string) pattern {
 			name = fmt.Sprint(stars)
 		}
 		p.groups = append(p.groups, name)
-		out.WriteString(cmp.Or(anything[found], `([^/]+)`))
+		out.WriteString(cmp.Or(wildcardRegexps[found], `([^/]+)`))
 	}
 	out.WriteString(regexp.QuoteMeta(text[from:]))
 	p.fits = regexp.MustCompile("^" + out.String() + "$")
@@ -111,9 +111,9 @@ func (p pattern) fixedPart() string {
 }
 
 // files returns the files that match the pattern, sorted, each with its wildcard matches.
-func (p pattern) files(repo *repofs.FS) ([]set, error) {
+func (p pattern) files(repo *repofs.FS) ([]fileSet, error) {
 	if len(p.groups) == 0 {
-		return []set{{files: []string{p.text}}}, nil
+		return []fileSet{{files: []string{p.text}}}, nil
 	}
 	out, err := p.search(repo, p.fixedPart())
 	if err == nil && len(out) == 0 {
@@ -123,17 +123,17 @@ func (p pattern) files(repo *repofs.FS) ([]set, error) {
 }
 
 // search returns the matches below a directory. It skips hidden and linked directories.
-func (p pattern) search(repo *repofs.FS, dir string) ([]set, error) {
+func (p pattern) search(repo *repofs.FS, dir string) ([]fileSet, error) {
 	entries, err := repo.ReadDir(dir)
 	if err != nil {
 		return nil, err
 	}
-	var out []set
+	var out []fileSet
 	for _, entry := range entries {
 		name := path.Join(dir, entry.Name())
 		if !entry.IsDir() {
 			if names, ok := p.match(name); ok {
-				out = append(out, set{names: names, files: []string{name}, matched: []string{name}})
+				out = append(out, fileSet{names: names, files: []string{name}, matched: []string{name}})
 			}
 		} else if !strings.HasPrefix(entry.Name(), ".") {
 			below, err := p.search(repo, name)
@@ -164,22 +164,22 @@ func (p pattern) match(file string) (names map[string]string, ok bool) {
 
 // expandPatterns turns the --values arguments into one file set for each release. Files of
 // different patterns belong together if their wildcards matched the same text.
-func sets(repo *repofs.FS, given []string) ([]set, error) {
-	all := []set{{}}
+func expandPatterns(repo *repofs.FS, given []string) ([]fileSet, error) {
+	all := []fileSet{{}}
 	for _, text := range given {
 		p := compile(text)
 		found, err := p.files(repo)
 		if err != nil {
 			return nil, fmt.Errorf("values file %s: %w", text, err)
 		}
-		all = joined(all, found)
+		all = joinSets(all, found)
 	}
 	return all, nil
 }
 
 // joinSets adds files to the sets with the same wildcard matches. A file that fits no set starts a
 // new one, together with the files common to all.
-func joined(all, more []set) []set {
+func joinSets(all, more []fileSet) []fileSet {
 	standing := map[string][]int{} // indices of more, by "name=text"
 	every := make([]int, len(more))
 	for i, m := range more {
@@ -188,7 +188,7 @@ func joined(all, more []set) []set {
 			standing[name+"="+text] = append(standing[name+"="+text], i)
 		}
 	}
-	var out []set
+	var out []fileSet
 	used := make([]bool, len(more))
 	for _, s := range all {
 		near := every
@@ -216,7 +216,7 @@ func joined(all, more []set) []set {
 	return out
 }
 
-func (s set) agrees(other set) bool {
+func (s fileSet) agrees(other fileSet) bool {
 	for name, text := range other.names {
 		if there, ok := s.names[name]; ok && there != text {
 			return false
@@ -225,20 +225,20 @@ func (s set) agrees(other set) bool {
 	return true
 }
 
-func (s set) with(other set) set {
+func (s fileSet) with(other fileSet) fileSet {
 	names := map[string]string{}
 	maps.Copy(names, other.names)
 	maps.Copy(names, s.names)
-	return set{names: names, files: slices.Concat(s.files, other.files), matched: slices.Concat(s.matched, other.matched)}
+	return fileSet{names: names, files: slices.Concat(s.files, other.files), matched: slices.Concat(s.matched, other.matched)}
 }
 
 // common returns the files that every set has.
-func (s set) common() set {
-	return set{files: slices.DeleteFunc(slices.Clone(s.files), func(f string) bool { return slices.Contains(s.matched, f) })}
+func (s fileSet) common() fileSet {
+	return fileSet{files: slices.DeleteFunc(slices.Clone(s.files), func(f string) bool { return slices.Contains(s.matched, f) })}
 }
 
 // name returns the release name made of the wildcard matches, such as "cart" or "prod-cart".
-func (s set) name() string {
+func (s fileSet) name() string {
 	var out []string
 	for _, group := range slices.Sorted(maps.Keys(s.names)) {
 		if text := strings.Trim(strings.ReplaceAll(s.names[group], "/", "-"), "-"); text != "" {

@@ -56,38 +56,38 @@ const (
 )
 
 // ruleSources holds each rule's line number for every group, oldest first.
-var places = map[Rule]sourceref.Place{
-	RuleCreate:         sourceref.PlaceOf(syncGo, "a missing ReplicaSet is created with as many pods as the surge leaves room for", 214, 220, 220, 220),
-	RuleNew:            sourceref.PlaceOf(rollingGo, "the new ReplicaSet first; a pass that scaled it does nothing else", 68, 68, 68, 68),
-	RuleUnhealthy:      sourceref.PlaceOf(rollingGo, "unavailable pods of old ReplicaSets go first, up to maxScaledDown", 155, 155, 155, 155),
-	RuleOld:            sourceref.PlaceOf(rollingGo, "old pods go while more are available than must be", 193, 193, 193, 193),
-	RuleProportional:   sourceref.PlaceOf(syncGo, "several active ReplicaSets share a change of size", 326, 332, 332, 332),
-	RuleOnly:           sourceref.PlaceOf(syncGo, "the only active ReplicaSet, or the latest, takes the whole size", 304, 310, 310, 310),
-	RuleSaturated:      sourceref.PlaceOf(syncGo, "a full new ReplicaSet: old ones to 0", 314, 320, 320, 320),
-	RuleRecreateDown:   sourceref.PlaceOf(recreateGo, "all old ReplicaSets to 0 in one pass", 78, 78, 78, 78),
-	RuleRecreateUp:     sourceref.PlaceOf(recreateGo, "then the new one to its whole size", 129, 129, 129, 129),
-	RuleRecreateWait:   sourceref.PlaceOf(recreateGo, "not before the last old pod has ended, terminating ones included", 99, 99, 99, 99),
-	RuleFenceposts:     sourceref.PlaceOf(utilGo, "surge rounded up, unavailable down, both 0 is unavailable 1", 887, 887, 887, 883),
-	RuleNewSize:        sourceref.PlaceOf(utilGo, "counts spec.replicas, not pods", 820, 820, 820, 817),
-	RuleMaxUnavailable: sourceref.PlaceOf(utilGo, "at most replicas, 0 when not rolling", 447, 447, 447, 446),
-	RuleScalingEvent:   sourceref.PlaceOf(syncGo, "an active ReplicaSet's desired-replicas annotation differs from spec.replicas", 534, 540, 539, 538),
-	RuleFraction:       sourceref.PlaceOf(utilGo, "share of a ReplicaSet in a change of size", 502, 502, 502, 501),
-	RuleScaledDown:     sourceref.PlaceOf(rollingGo, "0 or less ends the pass", 129, 129, 129, 129),
-	RuleProgressing:    sourceref.PlaceOf(utilGo, "more updated, ready or available pods, or fewer old ones", 755, 755, 755, 752),
-	RuleComplete:       sourceref.PlaceOf(utilGo, "all pods new and available, none else", 744, 744, 744, 741),
-	RuleTimedOut:       sourceref.PlaceOf(utilGo, "lastUpdateTime + progressDeadlineSeconds is before now", 774, 774, 774, 771),
-	RuleRequeue:        sourceref.PlaceOf(progressGo, "one second after the deadline", 160, 160, 160, 160),
-	RuleAvailable:      sourceref.PlaceOf(availableGo, "ready for minReadySeconds, by a time stamp of whole seconds", 306, 283, 283, 283),
-	RuleRevision:       sourceref.PlaceOf(utilGo, "the new ReplicaSet takes the highest revision + 1", 232, 232, 232, 232),
-	RuleCleanup:        sourceref.PlaceOf(syncGo, "old ReplicaSets beyond revisionHistoryLimit, lowest revision first", 437, 443, 442, 441),
-	RulePodOrder:       sourceref.PlaceOf(controlGo, "pods that are not ready go first", 836, 835, 843, 843),
-	RuleTemplate:       sourceref.PlaceOf(utilGo, "the oldest ReplicaSet with the wanted template", 629, 629, 629, 626),
+var ruleSources = map[Rule]sourceref.Locations{
+	RuleCreate:         sourceref.NewLocations(syncGo, "a missing ReplicaSet is created with as many pods as the surge leaves room for", 214, 220, 220, 220),
+	RuleNew:            sourceref.NewLocations(rollingGo, "the new ReplicaSet first; a pass that scaled it does nothing else", 68, 68, 68, 68),
+	RuleUnhealthy:      sourceref.NewLocations(rollingGo, "unavailable pods of old ReplicaSets go first, up to maxScaledDown", 155, 155, 155, 155),
+	RuleOld:            sourceref.NewLocations(rollingGo, "old pods go while more are available than must be", 193, 193, 193, 193),
+	RuleProportional:   sourceref.NewLocations(syncGo, "several active ReplicaSets share a change of size", 326, 332, 332, 332),
+	RuleOnly:           sourceref.NewLocations(syncGo, "the only active ReplicaSet, or the latest, takes the whole size", 304, 310, 310, 310),
+	RuleSaturated:      sourceref.NewLocations(syncGo, "a full new ReplicaSet: old ones to 0", 314, 320, 320, 320),
+	RuleRecreateDown:   sourceref.NewLocations(recreateGo, "all old ReplicaSets to 0 in one pass", 78, 78, 78, 78),
+	RuleRecreateUp:     sourceref.NewLocations(recreateGo, "then the new one to its whole size", 129, 129, 129, 129),
+	RuleRecreateWait:   sourceref.NewLocations(recreateGo, "not before the last old pod has ended, terminating ones included", 99, 99, 99, 99),
+	RuleFenceposts:     sourceref.NewLocations(utilGo, "surge rounded up, unavailable down, both 0 is unavailable 1", 887, 887, 887, 883),
+	RuleNewSize:        sourceref.NewLocations(utilGo, "counts spec.replicas, not pods", 820, 820, 820, 817),
+	RuleMaxUnavailable: sourceref.NewLocations(utilGo, "at most replicas, 0 when not rolling", 447, 447, 447, 446),
+	RuleScalingEvent:   sourceref.NewLocations(syncGo, "an active ReplicaSet's desired-replicas annotation differs from spec.replicas", 534, 540, 539, 538),
+	RuleFraction:       sourceref.NewLocations(utilGo, "share of a ReplicaSet in a change of size", 502, 502, 502, 501),
+	RuleScaledDown:     sourceref.NewLocations(rollingGo, "0 or less ends the pass", 129, 129, 129, 129),
+	RuleProgressing:    sourceref.NewLocations(utilGo, "more updated, ready or available pods, or fewer old ones", 755, 755, 755, 752),
+	RuleComplete:       sourceref.NewLocations(utilGo, "all pods new and available, none else", 744, 744, 744, 741),
+	RuleTimedOut:       sourceref.NewLocations(utilGo, "lastUpdateTime + progressDeadlineSeconds is before now", 774, 774, 774, 771),
+	RuleRequeue:        sourceref.NewLocations(progressGo, "one second after the deadline", 160, 160, 160, 160),
+	RuleAvailable:      sourceref.NewLocations(availableGo, "ready for minReadySeconds, by a time stamp of whole seconds", 306, 283, 283, 283),
+	RuleRevision:       sourceref.NewLocations(utilGo, "the new ReplicaSet takes the highest revision + 1", 232, 232, 232, 232),
+	RuleCleanup:        sourceref.NewLocations(syncGo, "old ReplicaSets beyond revisionHistoryLimit, lowest revision first", 437, 443, 442, 441),
+	RulePodOrder:       sourceref.NewLocations(controlGo, "pods that are not ready go first", 836, 835, 843, 843),
+	RuleTemplate:       sourceref.NewLocations(utilGo, "the oldest ReplicaSet with the wanted template", 629, 629, 629, 626),
 }
 
 // Basis returns the source location of rule in the group's release, or the zero value for an
 // unknown rule.
 func (g Group) Basis(rule Rule) Basis {
-	p, ok := places[rule]
+	p, ok := ruleSources[rule]
 	if !ok {
 		return Basis{}
 	}

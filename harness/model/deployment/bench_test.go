@@ -12,7 +12,7 @@ func BenchmarkSteps(b *testing.B) {
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
 		v.Sets[1].Available = i % 6
-		out = AppendPass(out[:0], &v)
+		out = AppendReconcile(out[:0], &v)
 	}
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "passes/s")
 }
@@ -36,7 +36,7 @@ func BenchmarkExplore(b *testing.B) {
 // BenchmarkChecker measures checking one recorded ReplicaSet version.
 func BenchmarkChecker(b *testing.B) {
 	s := Spec{Replicas: 10, Surge: Percent(25), Unavailable: Percent(25), Template: "v2"}
-	trace, err := Play(s, DeployAt("v2"))
+	trace, err := Simulate(s, DeployVersion("v2"))
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -54,14 +54,14 @@ const (
 )
 
 // pods counts the existing pods of one ReplicaSet, including terminating ones.
-type pods struct{ now, least int }
+type pods struct{ now, minimum int }
 
 // NewChecker returns a Checker that starts from existing ReplicaSets. Their initial sizes are not
 // checked.
 func NewChecker(spec Spec, sets ...ReplicaSet) *Checker {
 	c := &Checker{specs: []Spec{spec}, running: map[string]*pods{}}
 	c.base = slices.Clone(sets)
-	slices.SortFunc(c.base, ReplicaSet.Older)
+	slices.SortFunc(c.base, ReplicaSet.CompareAge)
 	for i := range c.base {
 		c.base[i].Running = 0
 	}
@@ -95,13 +95,13 @@ func (c *Checker) Restarted() { c.low, c.specLow, c.cut = 0, 0, c.cut || c.dropp
 // failed or succeeded ones. Without it, a Recreate rollout is checked against status.replicas
 // alone. Pods arrive through a third watch, so the checker uses the minimum since the ReplicaSet
 // was scaled to 0.
-func (c *Checker) Running(set string, n int) {
+func (c *Checker) ObservePods(set string, n int) {
 	p := c.running[set]
 	if p == nil {
-		p = &pods{least: n}
+		p = &pods{minimum: n}
 		c.running[set] = p
 	}
-	p.now, p.least = n, min(p.least, n)
+	p.now, p.minimum = n, min(p.minimum, n)
 }
 
 // Observe records the next stored version of a ReplicaSet. It returns an *IllegalWriteError if the
@@ -122,9 +122,9 @@ func (c *Checker) Observe(e Event) error {
 	}
 	c.now = apply(c.now, e)
 	if p := c.running[e.Name]; p != nil && changed && e.Replicas == 0 {
-		p.least = p.now
+		p.minimum = p.now
 	}
-	c.forget()
+	c.trimHistory()
 	return err
 }
 
@@ -135,7 +135,7 @@ func (c *Checker) judge(from int, created bool) error {
 	c.eachPrefix(func(prefix int) {
 		for k := c.specLow; k < len(c.specs); k++ {
 			v := c.view(k)
-			c.out = AppendPass(c.out[:0], &v)
+			c.out = AppendReconcile(c.out[:0], &v)
 			if !c.explains(&v, prefix, last) {
 				continue
 			}
@@ -176,7 +176,7 @@ func (c *Checker) view(spec int) View {
 			v.New = i
 		}
 		if p := c.running[r.Name]; p != nil {
-			r.Running = p.least
+			r.Running = p.minimum
 		}
 	}
 	return v
@@ -193,7 +193,7 @@ func (c *Checker) explains(v *View, prefix, last int) bool {
 				nth++
 			}
 		}
-		at, ok := c.stored(v, prefix, nth, w)
+		at, ok := c.findStoredWrite(v, prefix, nth, w)
 		if !ok || at < after {
 			return false
 		}
@@ -206,7 +206,7 @@ func (c *Checker) explains(v *View, prefix, last int) bool {
 }
 
 // findStoredWrite returns the log index of the version that the write w produced, if any.
-func (c *Checker) stored(v *View, prefix, nth int, w Scale) (at int, ok bool) {
+func (c *Checker) findStoredWrite(v *View, prefix, nth int, w Scale) (at int, ok bool) {
 	name := v.Spec.Template
 	var before ReplicaSet
 	if w.Set != NoSet {
@@ -241,7 +241,7 @@ func (c *Checker) stored(v *View, prefix, nth int, w Scale) (at int, ok bool) {
 func sameStatus(a, b ReplicaSet) bool { return a.Pods == b.Pods && a.Available == b.Available }
 
 // trimHistory bounds the log. It drops half at a time to keep the cost low.
-func (c *Checker) forget() {
+func (c *Checker) trimHistory() {
 	if len(c.log) < keepEvents {
 		return
 	}
@@ -269,7 +269,7 @@ func apply(sets []ReplicaSet, e Event) []ReplicaSet {
 	if e.Deleted {
 		return sets
 	}
-	at, _ := slices.BinarySearchFunc(sets, e.ReplicaSet, ReplicaSet.Older)
+	at, _ := slices.BinarySearchFunc(sets, e.ReplicaSet, ReplicaSet.CompareAge)
 	return slices.Insert(sets, at, e.ReplicaSet)
 }
 

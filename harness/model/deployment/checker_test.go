@@ -18,7 +18,7 @@ type lagging struct {
 	events []Event
 	sets   []ReplicaSet // now
 	stored []any        // Spec, Event, restart
-	seen   int          // number of events in the controller's cache
+	cached int          // number of events in the controller's cache
 	seenS  int
 
 	pending []Scale // remaining writes of the current reconcile
@@ -54,17 +54,17 @@ func (w *lagging) last(name string, n int) int {
 }
 
 // startReconcile reads the caches, which may have advanced.
-func (w *lagging) startPass() {
-	w.seen = w.between(w.seen, len(w.events))
+func (w *lagging) startReconcile() {
+	w.cached = w.between(w.cached, len(w.events))
 	w.seenS = w.between(w.seenS, len(w.specs)-1)
 	var sets []ReplicaSet
-	for _, e := range w.events[:w.seen] {
+	for _, e := range w.events[:w.cached] {
 		sets = apply(sets, e)
 	}
 	w.view = NewView(w.specs[w.seenS], sets...)
 	w.read = map[string]int{}
 	for _, r := range sets {
-		w.read[r.Name] = w.last(r.Name, w.seen)
+		w.read[r.Name] = w.last(r.Name, w.cached)
 	}
 	w.pending = Reconcile(w.view)
 }
@@ -87,7 +87,7 @@ func (w *lagging) writeOne() {
 	if newest >= 0 {
 		r = w.events[newest].ReplicaSet
 	}
-	r.Replicas, r.Desired, r.Max = s.To, w.view.Spec.Replicas, w.view.Spec.Most()
+	r.Replicas, r.Desired, r.Max = s.To, w.view.Spec.Replicas, w.view.Spec.MaxTotal()
 	w.store(r)
 	w.read[name] = len(w.events) - 1
 }
@@ -122,7 +122,7 @@ func (w *lagging) step() {
 	case n < 95 && len(w.pending) > 0:
 		w.writeOne()
 	case n < 95:
-		w.startPass()
+		w.startReconcile()
 	case n < 96:
 		s := w.specs[len(w.specs)-1]
 		s.Replicas = w.between(0, 12)
@@ -199,7 +199,7 @@ func TestCheckerRejectsASizeAboveAllBounds(t *testing.T) {
 		e := stored[at].(Event)
 		e.Replicas += 40
 		stored[at] = e
-		var illegal *IllegalError
+		var illegal *IllegalWriteError
 		if err := judge(stored); !errors.As(err, &illegal) || illegal.To != e.Replicas && illegal.From != e.Replicas {
 			t.Fatalf("error %v", err)
 		}
@@ -209,7 +209,7 @@ func TestCheckerRejectsASizeAboveAllBounds(t *testing.T) {
 // up sets up a fully available v1 and applies an update to v2.
 func updating(replicas int) (*Checker, func(name string, replicas, pods, available int) error) {
 	s := Spec{Replicas: replicas, Surge: Percent(25), Unavailable: Percent(25), Template: "v1"}
-	c := NewChecker(s, ReplicaSet{Name: "v1", Created: 1, Replicas: replicas, Pods: replicas, Available: replicas, Desired: replicas, Max: s.Most()})
+	c := NewChecker(s, ReplicaSet{Name: "v1", Created: 1, Replicas: replicas, Pods: replicas, Available: replicas, Desired: replicas, Max: s.MaxTotal()})
 	s.Template = "v2"
 	if err := c.SpecChanged(s); err != nil {
 		panic(err)
@@ -219,7 +219,7 @@ func updating(replicas int) (*Checker, func(name string, replicas, pods, availab
 		if name == "v2" {
 			created = 2
 		}
-		return c.Observe(Event{ReplicaSet: ReplicaSet{Name: name, Created: created, Replicas: n, Pods: pods, Available: available, Desired: replicas, Max: s.Most()}})
+		return c.Observe(Event{ReplicaSet: ReplicaSet{Name: name, Created: created, Replicas: n, Pods: pods, Available: available, Desired: replicas, Max: s.MaxTotal()}})
 	}
 }
 
@@ -257,7 +257,7 @@ func TestCheckerNamesTheIllegalWrite(t *testing.T) {
 }
 
 // The controller may act on stale data about other ReplicaSets, but not about the one it writes.
-func TestCheckerAllowsAnOldViewOfOthersButNotOfTheWrittenOne(t *testing.T) {
+func TestCheckerAllowsStaleViewExceptOfWrittenReplicaSet(t *testing.T) {
 	_, observe := updating(10)
 	must := func(err error) {
 		t.Helper()
@@ -278,7 +278,7 @@ func TestCheckerAllowsAnOldViewOfOthersButNotOfTheWrittenOne(t *testing.T) {
 }
 
 // One reconcile can write a ReplicaSet twice: to remove an unavailable pod, then an available one.
-func TestCheckerAcceptsTwoWritesOfOnePass(t *testing.T) {
+func TestCheckerAcceptsTwoWritesInOneReconcile(t *testing.T) {
 	c := NewChecker(Spec{Replicas: 10, Unavailable: Int(2), Template: "v2"},
 		ReplicaSet{Name: "v1", Created: 1, Replicas: 10, Pods: 10, Available: 9, Desired: 10, Max: 10},
 		ReplicaSet{Name: "v2", Created: 2, Desired: 10, Max: 10})
@@ -315,7 +315,7 @@ func TestCheckerHoldsRecreateUntilOldPodsAreGone(t *testing.T) {
 	for _, gone := range []bool{false, true} {
 		c := NewChecker(Spec{Replicas: 3, Recreate: true, Template: "v2"},
 			ReplicaSet{Name: "v1", Created: 1, Replicas: 3, Pods: 3, Available: 3, Desired: 3, Max: 3})
-		c.Running("v1", 3)
+		c.ObservePods("v1", 3)
 		v1 := Event{ReplicaSet: ReplicaSet{Name: "v1", Created: 1, Pods: 3, Available: 3, Desired: 3, Max: 3}}
 		if err := c.Observe(v1); err != nil {
 			t.Fatal(err)
@@ -325,7 +325,7 @@ func TestCheckerHoldsRecreateUntilOldPodsAreGone(t *testing.T) {
 			t.Fatal(err)
 		}
 		if gone {
-			c.Running("v1", 0)
+			c.ObservePods("v1", 0)
 		}
 		err := c.Observe(Event{ReplicaSet: ReplicaSet{Name: "v2", Created: 2, Replicas: 3, Desired: 3, Max: 3}})
 		if (err == nil) != gone {
@@ -347,8 +347,8 @@ func TestCheckerKeepsABoundedHistory(t *testing.T) {
 	if err := observe("v2", 3, 0, 0); err != nil {
 		t.Error(err)
 	}
-	var illegal *IllegalError
-	if err := observe("v2", 9, 0, 0); !errors.As(err, &illegal) || !illegal.Cut {
+	var illegal *IllegalWriteError
+	if err := observe("v2", 9, 0, 0); !errors.As(err, &illegal) || !illegal.Truncated {
 		t.Errorf("error %v, want one that says that history was dropped", err)
 	}
 	for i := range 2 * keepSpecs {

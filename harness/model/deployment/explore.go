@@ -21,13 +21,13 @@ type Envelope struct {
 	Enumerated bool
 	States     int
 	// MinAvailable is the lowest number of available pods, summed over all versions.
-	LeastAvailable int
+	MinAvailable int
 	// MaxTotal is the highest sum of spec.replicas, and MaxPods the highest number of
 	// non-terminating pods. MaxPods can exceed MaxTotal, because the controller counts desired pods
 	// while a scaled-down ReplicaSet may not have deleted its pods yet.
-	MostTotal, MostPods int
+	MaxTotal, MaxPods int
 	// Ends lists the distinct states in which nothing can change any more.
-	Ends []End
+	Ends []FinalState
 	// Unique is true if spec.replicas changes in the same order in all rollouts. Orders then holds
 	// the successive sizes of each version.
 	Unique bool
@@ -36,7 +36,7 @@ type Envelope struct {
 
 // FinalState holds the desired and available pods of each version, oldest first, at the end of a
 // rollout.
-type End struct{ Replicas, Available []int }
+type FinalState struct{ Replicas, Available []int }
 
 // Limits of the exploration. A state uses 6 bits per count and three counts per ReplicaSet.
 const (
@@ -57,13 +57,13 @@ const (
 func Explore(spec Spec, chaos Chaos, sets ...ReplicaSet) Envelope {
 	if len(sets) == 0 {
 		sets = []ReplicaSet{{
-			Name: First, Replicas: spec.Replicas, Pods: spec.Replicas, Available: spec.Replicas,
-			Desired: spec.Replicas, Max: spec.Most(),
+			Name: InitialVersion, Replicas: spec.Replicas, Pods: spec.Replicas, Available: spec.Replicas,
+			Desired: spec.Replicas, Max: spec.MaxTotal(),
 		}}
 	}
 	x := newExplorer(spec, chaos, sets)
 	if x == nil || !x.run() {
-		return Envelope{LeastAvailable: spec.Least(), MostTotal: spec.Most(), MostPods: spec.Most()}
+		return Envelope{MinAvailable: spec.MinAvailable(), MaxTotal: spec.MaxTotal(), MaxPods: spec.MaxTotal()}
 	}
 	return x.envelope()
 }
@@ -75,15 +75,15 @@ type state uint64
 const missing state = 1 << 62
 
 type explorer struct {
-	view   View // scratch: a decoded state
-	sets   []ReplicaSet
-	latest int // index of the new ReplicaSet in sets
-	chaos  Chaos
-	limit  int // maximum available pods of the new version
-	seen   stateSet
-	queue  []state
-	out    []Scale
-	result Envelope
+	view    View // scratch: a decoded state
+	sets    []ReplicaSet
+	latest  int // index of the new ReplicaSet in sets
+	chaos   Chaos
+	limit   int // maximum available pods of the new version
+	visited stateSet
+	queue   []state
+	out     []Scale
+	result  Envelope
 	// next has the writes that follow each combination of sizes.
 	next map[state]step
 	many bool // some combination has several next ones
@@ -105,16 +105,16 @@ func newExplorer(spec Spec, chaos Chaos, sets []ReplicaSet) *explorer {
 		v.Sets = append(v.Sets, ReplicaSet{Name: spec.Template, Created: youngest + 1})
 		v.New, first = len(v.Sets)-1, missing
 	}
-	biggest := spec.Most()
+	biggest := spec.MaxTotal()
 	for i := range v.Sets {
 		r := &v.Sets[i]
 		biggest = max(biggest, r.Replicas, r.Pods, r.Available)
-		r.Desired, r.Max = spec.Replicas, spec.Most()
+		r.Desired, r.Max = spec.Replicas, spec.MaxTotal()
 	}
 	if len(v.Sets) > maxSets || biggest > maxCount || chaos.Losses < 0 || chaos.Losses > maxLosses {
 		return nil
 	}
-	x := &explorer{view: v, sets: v.Sets, latest: v.New, chaos: chaos, limit: maxCount, next: map[state]step{}, seen: newStateSet()}
+	x := &explorer{view: v, sets: v.Sets, latest: v.New, chaos: chaos, limit: maxCount, next: map[state]step{}, visited: newStateSet()}
 	switch {
 	case chaos.Ready == NoneReady:
 		x.limit = 0
@@ -122,7 +122,7 @@ func newExplorer(spec Spec, chaos Chaos, sets []ReplicaSet) *explorer {
 		x.limit = chaos.Ready
 	}
 	x.from = x.encode(0) | first
-	x.result = Envelope{Enumerated: true, LeastAvailable: maxCount * maxSets}
+	x.result = Envelope{Enumerated: true, MinAvailable: maxCount * maxSets}
 	return x
 }
 
@@ -174,7 +174,7 @@ func (x *explorer) run() bool {
 		s := x.queue[len(x.queue)-1]
 		x.queue = x.queue[:len(x.queue)-1]
 		x.expand(s)
-		if x.seen.count > maxStates {
+		if x.visited.count > maxStates {
 			return false
 		}
 	}
@@ -182,7 +182,7 @@ func (x *explorer) run() bool {
 }
 
 func (x *explorer) visit(s state) {
-	if x.seen.add(s) {
+	if x.visited.add(s) {
 		x.queue = append(x.queue, s)
 	}
 }
@@ -191,7 +191,7 @@ func (x *explorer) visit(s state) {
 func (x *explorer) expand(s state) {
 	losses := x.decode(s)
 	x.measure()
-	moved := x.pass(s, losses)
+	moved := x.reconcile(s, losses)
 	for i := range x.view.Sets {
 		if x.podMoves(i, s, losses) {
 			moved = true
@@ -204,8 +204,8 @@ func (x *explorer) expand(s state) {
 
 // reconcile applies all writes of one reconcile at once. This loses no states, because no pod
 // change depends on another ReplicaSet.
-func (x *explorer) pass(s state, losses int) bool {
-	x.out = AppendPass(x.out[:0], &x.view)
+func (x *explorer) reconcile(s state, losses int) bool {
+	x.out = AppendReconcile(x.out[:0], &x.view)
 	if len(x.out) == 0 {
 		return false
 	}
@@ -271,17 +271,17 @@ func (x *explorer) measure() {
 		r := &x.view.Sets[i]
 		available, total, pods = available+r.Available, total+r.Replicas, pods+r.Pods
 	}
-	x.result.LeastAvailable = min(x.result.LeastAvailable, available)
-	x.result.MostTotal = max(x.result.MostTotal, total)
-	x.result.MostPods = max(x.result.MostPods, pods)
+	x.result.MinAvailable = min(x.result.MinAvailable, available)
+	x.result.MaxTotal = max(x.result.MaxTotal, total)
+	x.result.MaxPods = max(x.result.MaxPods, pods)
 }
 
 func (x *explorer) end() {
-	var e End
+	var e FinalState
 	for _, r := range x.view.Sets {
 		e.Replicas, e.Available = append(e.Replicas, r.Replicas), append(e.Available, r.Available)
 	}
-	same := func(o End) bool {
+	same := func(o FinalState) bool {
 		return slices.Equal(o.Replicas, e.Replicas) && slices.Equal(o.Available, e.Available)
 	}
 	if !slices.ContainsFunc(x.result.Ends, same) {
@@ -291,7 +291,7 @@ func (x *explorer) end() {
 
 func (x *explorer) envelope() Envelope {
 	e := x.result
-	e.States = x.seen.count
+	e.States = x.visited.count
 	if e.Unique = !x.many; e.Unique {
 		e.Orders = x.orders()
 	}

@@ -12,7 +12,7 @@ import (
 // This compares Fenceposts with the upstream rounding function for replicas 0 to 60, percentages 0
 // to 100 and integers 0 to 10 in both fields. Each field is rounded separately, so the function is
 // called once per value and the pairs are combined as in ResolveFenceposts.
-func TestFencepostsAreThoseOfIntOrString(t *testing.T) {
+func TestFencepostsMatchIntOrString(t *testing.T) {
 	var values []IntOrPercent
 	for n := range 101 {
 		values = append(values, Percent(n))
@@ -121,8 +121,8 @@ func TestMaxUnavailableIsCapped(t *testing.T) {
 		{0, Int(10), false, 0, 0}, {10, Percent(50), false, 5, 5}, {5, Percent(100), false, 5, 0}, {10, Int(5), true, 0, 0},
 	} {
 		s := Spec{Replicas: tt.replicas, Surge: Int(1), Unavailable: tt.unavailable, Recreate: tt.recreate}
-		if got := s.MaxUnavailable(); got != tt.want || s.Least() != tt.least {
-			t.Errorf("%+v: %d, least %d", tt, got, s.Least())
+		if got := s.MaxUnavailable(); got != tt.want || s.MinAvailable() != tt.least {
+			t.Errorf("%+v: %d, least %d", tt, got, s.MinAvailable())
 		}
 	}
 }

@@ -7,18 +7,18 @@ import (
 
 // IllegalWriteError reports a write that the model cannot explain from any state that the
 // controller can have seen. Its message describes the latest such state.
-type IllegalError struct {
-	Set      string
-	From, To int
-	Created  bool
-	View     View    // what was stored just before the write
-	Allowed  []Scale // what Reconcile writes there
-	Tried    int     // prefixes and versions of the Deployment that were tried
-	Cut      bool    // older history was dropped
+type IllegalWriteError struct {
+	Set       string
+	From, To  int
+	Created   bool
+	View      View    // what was stored just before the write
+	Allowed   []Scale // what Reconcile writes there
+	Tried     int     // prefixes and versions of the Deployment that were tried
+	Truncated bool    // older history was dropped
 }
 
 // Error returns a one-line description.
-func (e *IllegalError) Error() string {
+func (e *IllegalWriteError) Error() string {
 	var b strings.Builder
 	if e.Created {
 		fmt.Fprintf(&b, "%s created with %d", e.Set, e.To)
@@ -29,7 +29,7 @@ func (e *IllegalError) Error() string {
 	if e.Tried > 1 {
 		fmt.Fprintf(&b, ", and it is none of the writes in %d earlier states", e.Tried-1)
 	}
-	if e.Cut {
+	if e.Truncated {
 		b.WriteString(" (older history was dropped)")
 	}
 	return b.String()
@@ -84,9 +84,9 @@ func (v View) name(set int) string {
 }
 
 // illegal builds the error for the last event, which no reconcile explains.
-func (c *Checker) illegal(from int, created bool) *IllegalError {
+func (c *Checker) illegal(from int, created bool) *IllegalWriteError {
 	e := c.log[len(c.log)-1]
-	err := &IllegalError{Set: e.Name, From: from, To: e.Replicas, Created: created, Cut: c.cut}
+	err := &IllegalWriteError{Set: e.Name, From: from, To: e.Replicas, Created: created, Truncated: c.cut}
 	err.Tried = (len(c.log) - min(c.low, len(c.log))) * (len(c.specs) - c.specLow)
 	err.View = NewView(c.specs[len(c.specs)-1], c.now...)
 	err.Allowed = Reconcile(err.View)

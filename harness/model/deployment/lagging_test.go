@@ -7,13 +7,13 @@ import (
 
 // simulateLagging runs an update from v1, or a rollover during that update, with stale caches and
 // no pod failures.
-func playLagging(seed uint64, rollover string) (spec Spec, least, most int) {
+func simulateLagging(seed uint64, rollover string) (spec Spec, least, maximum int) {
 	w := &lagging{rand: rand.New(rand.NewPCG(seed, 3))}
 	n := w.between(1, 10)
 	spec = Spec{Replicas: n, Surge: Percent(25), Unavailable: Percent(25), Template: "v2"}
 	w.setSpec(spec)
-	w.store(ReplicaSet{Name: "v1", Created: 1, Replicas: n, Pods: n, Available: n, Desired: n, Max: spec.Most()})
-	w.seen = 1
+	w.store(ReplicaSet{Name: "v1", Created: 1, Replicas: n, Pods: n, Available: n, Desired: n, Max: spec.MaxTotal()})
+	w.cached = 1
 	least = n
 	for i := range 400 {
 		switch {
@@ -22,7 +22,7 @@ func playLagging(seed uint64, rollover string) (spec Spec, least, most int) {
 		case len(w.pending) > 0:
 			w.writeOne()
 		default:
-			w.startPass()
+			w.startReconcile()
 		}
 		if i == 100 && rollover != "" {
 			spec.Template = rollover
@@ -32,9 +32,9 @@ func playLagging(seed uint64, rollover string) (spec Spec, least, most int) {
 		for _, r := range w.sets {
 			available, total = available+r.Available, total+r.Replicas
 		}
-		least, most = min(least, available), max(most, total)
+		least, maximum = min(least, available), max(maximum, total)
 	}
-	return spec, least, most
+	return spec, least, maximum
 }
 
 // grow is like pod, but never makes a pod unavailable.
@@ -58,8 +58,8 @@ func (w *lagging) grow() {
 // newest version of its own ReplicaSet, and a stale view of the other only makes it conservative.
 func TestOneUpdateKeepsTheFencepostsWhateverTheLag(t *testing.T) {
 	for seed := range uint64(3000) {
-		if s, least, most := playLagging(seed, ""); least < s.Least() || most > s.Most() {
-			t.Fatalf("seed %d: %d and %d, fenceposts %d and %d", seed, least, most, s.Least(), s.Most())
+		if s, least, maximum := simulateLagging(seed, ""); least < s.MinAvailable() || maximum > s.MaxTotal() {
+			t.Fatalf("seed %d: %d and %d, fenceposts %d and %d", seed, least, maximum, s.MinAvailable(), s.MaxTotal())
 		}
 	}
 }
@@ -69,11 +69,11 @@ func TestOneUpdateKeepsTheFencepostsWhateverTheLag(t *testing.T) {
 func TestARolloverCanExceedTheFencepostsWithLag(t *testing.T) {
 	above, below := 0, 0
 	for seed := range uint64(6000) {
-		s, least, most := playLagging(seed, []string{"v1", "v3"}[seed%2])
-		if most > s.Most() {
+		s, least, maximum := simulateLagging(seed, []string{"v1", "v3"}[seed%2])
+		if maximum > s.MaxTotal() {
 			above++
 		}
-		if least < s.Least() {
+		if least < s.MinAvailable() {
 			below++
 		}
 	}
@@ -89,7 +89,7 @@ func TestEveryRolloverStaysBetweenTheFencepostsWithoutLag(t *testing.T) {
 		for _, f := range [][2]IntOrPercent{{Percent(25), Percent(25)}, {Int(1), Int(1)}, {Int(2), Int(0)}, {Int(0), Int(2)}} {
 			s := Spec{Replicas: replicas, Surge: f[0], Unavailable: f[1], Template: "v3"}
 			for first := range replicas + 1 {
-				for second := range s.Most() - first + 1 {
+				for second := range s.MaxTotal() - first + 1 {
 					exploreRollover(t, s, first, second)
 				}
 			}
@@ -100,13 +100,13 @@ func TestEveryRolloverStaysBetweenTheFencepostsWithoutLag(t *testing.T) {
 func exploreRollover(t *testing.T, s Spec, first, second int) {
 	t.Helper()
 	for available := range second + 1 {
-		if first+available < s.Least() {
+		if first+available < s.MinAvailable() {
 			continue
 		}
 		e := Explore(s, Chaos{},
 			ReplicaSet{Name: "v1", Created: 1, Replicas: first, Pods: first, Available: first},
 			ReplicaSet{Name: "v2", Created: 2, Replicas: second, Pods: second, Available: available})
-		if !e.Enumerated || e.LeastAvailable < s.Least() || e.MostTotal > s.Most() || len(e.Ends) != 1 {
+		if !e.Enumerated || e.MinAvailable < s.MinAvailable() || e.MaxTotal > s.MaxTotal() || len(e.Ends) != 1 {
 			t.Fatalf("%d of v1, %d of %d of v2: %+v", first, available, second, e)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 )
 
 // NoLimit allows all pods of a version to become available.
-const All = -1
+const NoLimit = -1
 
 // Machine simulates one Deployment, its controller and the ReplicaSet controller, without cache
 // lag. After each reconcile, pods are created or deleted at once and then become available one by
@@ -55,8 +55,8 @@ func (m *Machine) ResetTrace() {
 }
 
 // LimitAvailable caps a version's available pods at n from now on. NoLimit removes the cap.
-func (m *Machine) Limit(version string, n int) {
-	if m.limits[version] = n; n == All {
+func (m *Machine) LimitAvailable(version string, n int) {
+	if m.limits[version] = n; n == NoLimit {
 		delete(m.limits, version)
 		return
 	}
@@ -95,7 +95,7 @@ func (m *Machine) change(event string, edit func(*Spec)) {
 func (m *Machine) KeepTerminating() { m.slow = true }
 
 // FinishTermination removes all terminating pods.
-func (m *Machine) Gone() {
+func (m *Machine) FinishTermination() {
 	for i := range m.sets {
 		m.sets[i].Running = m.sets[i].Pods
 	}
@@ -104,7 +104,7 @@ func (m *Machine) Gone() {
 
 // Reconcile runs the Deployment controller once, then the ReplicaSet controller. It reports whether
 // anything was written.
-func (m *Machine) Pass() bool {
+func (m *Machine) Reconcile() bool {
 	v := m.View()
 	m.sets = v.Sets
 	scales := Reconcile(v)
@@ -113,7 +113,7 @@ func (m *Machine) Pass() bool {
 	}
 	for _, s := range scales {
 		m.write(v, s)
-		m.catchUp()
+		m.syncPods()
 	}
 	m.record("", describe(v, scales))
 	return true
@@ -127,13 +127,13 @@ func (m *Machine) write(v View, s Scale) {
 		m.sets = apply(m.sets, Event{ReplicaSet: ReplicaSet{Name: name, Created: m.clock}})
 		r = find(m.sets, name)
 	}
-	r.Replicas, r.Desired, r.Max = s.To, m.spec.Replicas, m.spec.Most()
+	r.Replicas, r.Desired, r.Max = s.To, m.spec.Replicas, m.spec.MaxTotal()
 }
 
 // syncPods models the ReplicaSet controller. It creates missing pods and deletes surplus pods,
 // unready ones first. pkg/controller/replicaset/replica_set.go:649,
 // pkg/controller/controller_utils.go:843 (v1.37.2)
-func (m *Machine) catchUp() {
+func (m *Machine) syncPods() {
 	for i := range m.sets {
 		r := &m.sets[i]
 		r.Running += max(0, r.Replicas-r.Pods)
@@ -173,7 +173,7 @@ func (m *Machine) readyOne(r *ReplicaSet) bool {
 // number of steps; a result of max means that it may not have settled.
 func (m *Machine) Settle(max int) int {
 	for n := range max {
-		if !m.Pass() && !m.Ready() {
+		if !m.Reconcile() && !m.Ready() {
 			return n
 		}
 	}

@@ -23,8 +23,8 @@ const oracleViews = 20_000
 // The model and the real controller must make the same writes, in the same order and with the same
 // annotations. The controller is built from the module that drills use. Its sync function is
 // unexported, so the oracle links to it by name.
-func TestReconcileIsThatOfTheRealController(t *testing.T) {
-	tier.Wide.Need(t)
+func TestReconcileMatchesRealController(t *testing.T) {
+	tier.Wide.SkipUnlessEnabled(t)
 	// Test one release of each minor version.
 	for _, release := range []string{"v1.31.4", "v1.32.3", "v1.33.4", pinned, "v1.35.4", "v1.36.3", "v1.37.2"} {
 		t.Run(release, func(t *testing.T) {
@@ -77,7 +77,7 @@ func agreesWith(t *testing.T, oracle string) {
 
 // goModForRelease adapts the pinned go.mod so that the go command resolves everything but
 // Kubernetes' own modules.
-func ofRelease(pin []byte, release string) []byte {
+func goModForRelease(pin []byte, release string) []byte {
 	var out []byte
 	for line := range bytes.Lines(pin) {
 		if !bytes.Contains(line, []byte("// indirect")) {
@@ -102,7 +102,7 @@ func buildOracle(t *testing.T, release string) string {
 			t.Fatal(err)
 		}
 		if to == "go.mod" && release != pinned {
-			text = ofRelease(text, release)
+			text = goModForRelease(text, release)
 		}
 		if err := os.WriteFile(filepath.Join(dir, to), text, 0o644); err != nil {
 			t.Fatal(err)
@@ -133,7 +133,7 @@ func oracleInput(v View) any {
 func oracleOutput(v View, scales []Scale) string {
 	var out []string
 	for _, s := range scales {
-		out = append(out, fmt.Sprintf("%s=%d:%d:%d", v.name(s.Set), s.To, v.Spec.Replicas, v.Spec.Most()))
+		out = append(out, fmt.Sprintf("%s=%d:%d:%d", v.name(s.Set), s.To, v.Spec.Replicas, v.Spec.MaxTotal()))
 	}
 	return strings.Join(out, " ")
 }
@@ -165,7 +165,7 @@ func randomViews() []View {
 }
 
 func randomSet(r *rand.Rand, s Spec, i int) ReplicaSet {
-	rs := ReplicaSet{Name: string(rune('a' + i)), Created: int64(r.IntN(4)), Desired: s.Replicas, Max: s.Most()}
+	rs := ReplicaSet{Name: string(rune('a' + i)), Created: int64(r.IntN(4)), Desired: s.Replicas, Max: s.MaxTotal()}
 	if r.IntN(4) > 0 {
 		rs.Replicas = r.IntN(s.Replicas + 2)
 	}

@@ -45,7 +45,7 @@ func Complete(replicas int, s Status) bool {
 type Bounds struct{ NotBefore, By time.Duration }
 
 // timestampResolution is the precision to which the API truncates timestamps.
-const grain = time.Second
+const timestampResolution = time.Second
 
 // DeadlineBounds returns how long after the last progress the Progressing condition becomes False
 // with the reason ProgressDeadlineExceeded.
@@ -62,7 +62,7 @@ func DeadlineBounds(deadlineSeconds int) (bounds Bounds, ok bool) {
 		return Bounds{}, false
 	}
 	d := time.Duration(deadlineSeconds) * time.Second
-	return Bounds{NotBefore: max(0, d-grain), By: d + time.Second}, true
+	return Bounds{NotBefore: max(0, d-timestampResolution), By: d + time.Second}, true
 }
 
 // AvailableBounds returns how long after becoming ready a pod counts as available.
@@ -76,8 +76,8 @@ func (r Rules) AvailableBounds(minReadySeconds int) Bounds {
 		return Bounds{}
 	}
 	d := time.Duration(minReadySeconds) * time.Second
-	b := Bounds{NotBefore: d - grain, By: d}
-	if !r.ComesBackInTime {
+	b := Bounds{NotBefore: d - timestampResolution, By: d}
+	if !r.RequeuesAtMinReady {
 		b.By += time.Second
 	}
 	return b

@@ -7,13 +7,13 @@ import (
 	"pgregory.net/rapid"
 )
 
-func genFence(most int) *rapid.Generator[IntOrPercent] {
-	return rapid.OneOf(rapid.Map(rapid.IntRange(0, most), Percent), rapid.Map(rapid.IntRange(0, 10), Int))
+func genFence(maximum int) *rapid.Generator[IntOrPercent] {
+	return rapid.OneOf(rapid.Map(rapid.IntRange(0, maximum), Percent), rapid.Map(rapid.IntRange(0, 10), Int))
 }
 
-func genSpec(t *rapid.T, most int) Spec {
+func genSpec(t *rapid.T, maximum int) Spec {
 	s := Spec{
-		Replicas: rapid.IntRange(0, most).Draw(t, "replicas"),
+		Replicas: rapid.IntRange(0, maximum).Draw(t, "replicas"),
 		Surge:    genFence(150).Draw(t, "surge"), Unavailable: genFence(100).Draw(t, "unavailable"),
 		Template: "v2",
 	}
@@ -52,7 +52,7 @@ func TestAnyViewGivesSaneWrites(t *testing.T) {
 			if w.To < 0 || w.From != sizes[w.Set] || w.Why == "" {
 				t.Fatalf("write %+v in %s", w, v)
 			}
-			if w.To > w.From && (w.Why == RuleNew || w.Why == RuleCreate) && total-w.From+w.To > v.Spec.Most() {
+			if w.To > w.From && (w.Why == RuleNew || w.Why == RuleCreate) && total-w.From+w.To > v.Spec.MaxTotal() {
 				t.Fatalf("above the fencepost: %+v in %s", w, v)
 			}
 			total += w.To - w.From
@@ -65,12 +65,12 @@ func TestAnyViewGivesSaneWrites(t *testing.T) {
 func TestRolloutStaysBetweenTheFencepostsAndCompletes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := genSpec(t, 40)
-		trace, err := Play(s, DeployAt("v2"))
+		trace, err := Simulate(s, DeployVersion("v2"))
 		if err != nil || !trace.Complete() {
 			t.Fatalf("%v\n%s", err, trace)
 		}
-		if trace.MostTotal() > s.Most() || trace.LeastAvailable() < s.Least() {
-			t.Fatalf("outside %d to %d:\n%s", s.Least(), s.Most(), trace)
+		if trace.MaxTotal() > s.MaxTotal() || trace.MinAvailable() < s.MinAvailable() {
+			t.Fatalf("outside %d to %d:\n%s", s.MinAvailable(), s.MaxTotal(), trace)
 		}
 	})
 }
@@ -93,7 +93,7 @@ func TestAnyMovesSettle(t *testing.T) {
 			case "resume":
 				m.Resume()
 			case "limit":
-				m.Limit(version, rapid.IntRange(0, 5).Draw(t, "limit"))
+				m.LimitAvailable(version, rapid.IntRange(0, 5).Draw(t, "limit"))
 			case "passes":
 				m.Settle(rapid.IntRange(1, 30).Draw(t, "steps"))
 			}
@@ -101,7 +101,7 @@ func TestAnyMovesSettle(t *testing.T) {
 		m.Resume()
 		m.Deploy("v1")
 		for _, v := range []string{"v1", "v2", "v3"} {
-			m.Limit(v, All)
+			m.LimitAvailable(v, NoLimit)
 		}
 		if limit := settleLimit(m.Spec()); m.Settle(limit) == limit || !m.Trace().Complete() {
 			t.Fatalf("not complete:\n%s", m.Trace())
@@ -114,8 +114,8 @@ func TestEveryRolloutStaysBetweenTheFenceposts(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := genSpec(t, 10)
 		e := Explore(s, Chaos{})
-		if !e.Enumerated || e.LeastAvailable < s.Least() || e.MostTotal > s.Most() {
-			t.Fatalf("%+v outside %d to %d", e, s.Least(), s.Most())
+		if !e.Enumerated || e.MinAvailable < s.MinAvailable() || e.MaxTotal > s.MaxTotal() {
+			t.Fatalf("%+v outside %d to %d", e, s.MinAvailable(), s.MaxTotal())
 		}
 		if len(e.Ends) != 1 || !slices.Equal(e.Ends[0].Replicas, []int{0, s.Replicas}) || !slices.Equal(e.Ends[0].Available, []int{0, s.Replicas}) {
 			t.Fatalf("ends %+v", e.Ends)
@@ -124,7 +124,7 @@ func TestEveryRolloutStaysBetweenTheFenceposts(t *testing.T) {
 }
 
 // If Explore reports a unique order, Simulate follows it.
-func TestPlayIsOneOfTheExplored(t *testing.T) {
+func TestSimulateMatchesExplore(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := genSpec(t, 12)
 		ready := rapid.IntRange(-1, 12).Draw(t, "ready")
@@ -135,7 +135,7 @@ func TestPlayIsOneOfTheExplored(t *testing.T) {
 			chaos.Ready = 0
 		}
 		e := Explore(s, chaos)
-		trace, err := Play(s, DeployLimited("v2", ready))
+		trace, err := Simulate(s, DeployLimited("v2", ready))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -145,11 +145,11 @@ func TestPlayIsOneOfTheExplored(t *testing.T) {
 			}
 		}
 		final := trace.Final()
-		end := End{
+		end := FinalState{
 			Replicas:  []int{final.Version("v1").Replicas, final.Version("v2").Replicas},
 			Available: []int{final.Version("v1").Available, final.Version("v2").Available},
 		}
-		if !slices.ContainsFunc(e.Ends, func(o End) bool {
+		if !slices.ContainsFunc(e.Ends, func(o FinalState) bool {
 			return slices.Equal(o.Replicas, end.Replicas) && slices.Equal(o.Available, end.Available)
 		}) {
 			t.Fatalf("ends at %+v, explored %+v", end, e.Ends)
@@ -158,7 +158,7 @@ func TestPlayIsOneOfTheExplored(t *testing.T) {
 }
 
 func TestEveryRuleHasABasis(t *testing.T) {
-	for rule := range places {
+	for rule := range ruleSources {
 		for _, g := range Groups() {
 			if b := g.Basis(rule); b.Line == 0 || b.Source == "" || b.Tag == "" || b.Note == "" {
 				t.Errorf("%s has no basis in %s: %+v", rule, g, b)

@@ -14,7 +14,7 @@ func (v *View) scalingEvent() bool {
 
 // scale reconciles a Deployment that is paused or whose spec.replicas changed. It creates no
 // ReplicaSet. sync.go:307 (v1.37.2)
-func (p *pass) scale() {
+func (p *reconciler) scale() {
 	active, only := 0, NoSet
 	for i := range p.Sets {
 		if p.Sets[i].Replicas > 0 {
@@ -38,7 +38,7 @@ func (p *pass) scale() {
 
 // scaleOnly gives the whole size to the only active ReplicaSet; if there is none, to the
 // new one, or else the youngest. util/deployment_util.go:356 (v1.37.2), :357 (v1.34.2)
-func (p *pass) scaleOnly(only int) {
+func (p *reconciler) scaleOnly(only int) {
 	if only == NoSet {
 		if only = p.New; only == NoSet {
 			only = len(p.Sets) - 1
@@ -62,10 +62,10 @@ func (v *View) saturated() bool {
 // proportional distributes a size change over the active ReplicaSets, largest first. The largest
 // also gets the rounding remainder. A ReplicaSet that keeps its size still gets new annotations.
 // sync.go:332 (v1.37.2)
-func (p *pass) proportional() {
+func (p *reconciler) proportional() {
 	allowed, total := 0, p.total()
 	if p.Spec.Replicas > 0 {
-		allowed = p.Spec.Most()
+		allowed = p.Spec.MaxTotal()
 	}
 	add := allowed - total
 	from := len(p.out)
@@ -85,7 +85,7 @@ func (p *pass) proportional() {
 
 // appendActive lists the active ReplicaSets, largest first. Ties go to the newer one when scaling
 // up and to the older one when scaling down.
-func (p *pass) appendActive(add int) {
+func (p *reconciler) appendActive(add int) {
 	from := len(p.out)
 	for i := len(p.Sets) - 1; i >= 0; i-- {
 		if n := p.Sets[i].Replicas; n > 0 && (add != 0 || i != p.New) {
@@ -120,11 +120,11 @@ func before(a, b Scale, add int) bool {
 
 // dropUnchanged removes writes that change neither the size nor the annotations. sync.go:407
 // (v1.37.2), :412 (v1.34.2)
-func (p *pass) dropUnchanged(from int) {
+func (p *reconciler) dropUnchanged(from int) {
 	kept := p.out[:from]
 	for _, s := range p.out[from:] {
 		r := &p.Sets[s.Set]
-		if s.From != s.To || r.Desired != p.Spec.Replicas || r.Max != p.Spec.Most() {
+		if s.From != s.To || r.Desired != p.Spec.Replicas || r.Max != p.Spec.MaxTotal() {
 			kept = append(kept, s)
 		}
 	}
@@ -156,5 +156,5 @@ func (v *View) fraction(r *ReplicaSet) int {
 			return 0
 		}
 	}
-	return (2*r.Replicas*v.Spec.Most()+before)/(2*before) - r.Replicas
+	return (2*r.Replicas*v.Spec.MaxTotal()+before)/(2*before) - r.Replicas
 }

@@ -4,11 +4,11 @@ package deployment
 // :590 (v1.34.2)
 //
 // A reconcile sees one snapshot of all ReplicaSets, plus its own writes. A write conflict ends it.
-func Reconcile(v View) []Scale { return AppendPass(nil, &v) }
+func Reconcile(v View) []Scale { return AppendReconcile(nil, &v) }
 
 // AppendReconcile is like Reconcile, but appends the writes to out.
-func AppendPass(out []Scale, v *View) []Scale {
-	p := pass{View: v, out: out, first: len(out)}
+func AppendReconcile(out []Scale, v *View) []Scale {
+	p := reconciler{View: v, out: out, first: len(out)}
 	switch {
 	case v.Spec.Paused, v.scalingEvent():
 		p.scale()
@@ -21,7 +21,7 @@ func AppendPass(out []Scale, v *View) []Scale {
 }
 
 // reconciler holds the state of one syncDeployment call.
-type pass struct {
+type reconciler struct {
 	*View
 	out   []Scale
 	first int // index in out of this reconcile's first write
@@ -31,7 +31,7 @@ type pass struct {
 }
 
 // replicas returns a ReplicaSet's size, including this reconcile's writes.
-func (p *pass) replicas(set int) int {
+func (p *reconciler) replicas(set int) int {
 	for i := len(p.out) - 1; i >= p.first; i-- {
 		if p.out[i].Set == set {
 			return p.out[i].To
@@ -42,7 +42,7 @@ func (p *pass) replicas(set int) int {
 
 // write scales a ReplicaSet if that changes its size.
 // sync.go:407 (v1.37.2), :403 (v1.34.2)
-func (p *pass) write(set, to int, why Rule) bool {
+func (p *reconciler) write(set, to int, why Rule) bool {
 	from := p.replicas(set)
 	if from == to {
 		return false
@@ -52,13 +52,13 @@ func (p *pass) write(set, to int, why Rule) bool {
 }
 
 // create makes the missing new ReplicaSet. Its size may be 0. sync.go:220 (v1.37.2)
-func (p *pass) create() {
+func (p *reconciler) create() {
 	p.created, p.size = true, p.newSize(0)
 	p.out = append(p.out, Scale{NoSet, 0, p.size, RuleCreate})
 }
 
 // newSetCounts returns the new ReplicaSet's size and available pods.
-func (p *pass) fresh() (size, available int) {
+func (p *reconciler) newSetCounts() (size, available int) {
 	if p.New == NoSet {
 		return p.size, 0 // a create response has no status
 	}
@@ -66,7 +66,7 @@ func (p *pass) fresh() (size, available int) {
 }
 
 // total is the sum of spec.replicas.
-func (p *pass) total() int {
+func (p *reconciler) total() int {
 	sum := 0
 	if p.created {
 		sum = p.size
@@ -79,11 +79,11 @@ func (p *pass) total() int {
 
 // newSize returns the size that maxSurge allows for the new ReplicaSet. It counts desired pods, so
 // pods awaiting deletion do not limit it. util/deployment_util.go:817 (v1.37.2), :820 (v1.34.2)
-func (p *pass) newSize(now int) int {
+func (p *reconciler) newSize(now int) int {
 	if p.Spec.Recreate {
 		return p.Spec.Replicas
 	}
-	room := p.Spec.Most() - p.total()
+	room := p.Spec.MaxTotal() - p.total()
 	if room <= 0 {
 		return now
 	}
@@ -92,7 +92,7 @@ func (p *pass) newSize(now int) int {
 
 // rolling reconciles a rolling update. After creating the new ReplicaSet, it continues with the old
 // ones. rolling.go:31 (v1.37.2)
-func (p *pass) rolling() {
+func (p *reconciler) rolling() {
 	if p.New == NoSet {
 		p.create()
 	}
@@ -103,8 +103,8 @@ func (p *pass) rolling() {
 }
 
 // scaleNew models reconcileNewReplicaSet. rolling.go:68 (v1.37.2)
-func (p *pass) scaleNew() bool {
-	size, _ := p.fresh()
+func (p *reconciler) scaleNew() bool {
+	size, _ := p.newSetCounts()
 	if p.New == NoSet || size == p.Spec.Replicas {
 		return false // a just-created ReplicaSet already has the size from newSize
 	}
@@ -116,14 +116,14 @@ func (p *pass) scaleNew() bool {
 
 // scaleOld models reconcileOldReplicaSets. Unavailable new pods reduce how far the old ReplicaSets
 // may shrink. rolling.go:86 (v1.37.2)
-func (p *pass) scaleOld() {
-	size, available := p.fresh()
+func (p *reconciler) scaleOld() {
+	size, available := p.newSetCounts()
 	total := p.total()
 	if total == size {
 		return
 	}
-	most := total - p.Spec.Least() - (size - available)
-	if most <= 0 || !p.cleanUnhealthy(most) {
+	maximum := total - p.Spec.MinAvailable() - (size - available)
+	if maximum <= 0 || !p.cleanUnhealthy(maximum) {
 		return
 	}
 	p.scaleDown()
@@ -132,17 +132,17 @@ func (p *pass) scaleOld() {
 // cleanUnhealthy removes up to maximum unavailable pods from old ReplicaSets, oldest first. It
 // stops at a ReplicaSet with more available than desired pods, where upstream computes a negative
 // count and drops the resulting error. Earlier writes remain. rolling.go:155 (v1.37.2)
-func (p *pass) cleanUnhealthy(most int) bool {
+func (p *reconciler) cleanUnhealthy(maximum int) bool {
 	done := 0
 	for i := range p.Sets {
-		if done >= most {
+		if done >= maximum {
 			break
 		}
 		size := p.Sets[i].Replicas
 		if i == p.New || size == 0 || size == p.Sets[i].Available {
 			continue
 		}
-		n := min(most-done, size-p.Sets[i].Available)
+		n := min(maximum-done, size-p.Sets[i].Available)
 		if n < 0 {
 			return false
 		}
@@ -155,9 +155,9 @@ func (p *pass) cleanUnhealthy(most int) bool {
 // scaleDown shrinks old ReplicaSets, oldest first, by the number of available pods above
 // MinAvailable. It ignores available pods of ReplicaSets already scaled to 0. rolling.go:193
 // (v1.37.2)
-func (p *pass) scaleDown() {
-	_, spare := p.fresh()
-	spare -= p.Spec.Least()
+func (p *reconciler) scaleDown() {
+	_, spare := p.newSetCounts()
+	spare -= p.Spec.MinAvailable()
 	for i := range p.Sets {
 		if i != p.New && p.Sets[i].Replicas > 0 {
 			spare += p.Sets[i].Available

@@ -2,7 +2,7 @@ package deployment
 
 // recreate reconciles the Recreate strategy. It scales old ReplicaSets to 0, and scales up the new
 // one once no old pod is left. recreate.go:29 (v1.37.2)
-func (p *pass) recreate() {
+func (p *reconciler) recreate() {
 	scaled := false
 	for i := range p.Sets {
 		if i != p.New && p.write(i, 0, RuleRecreateDown) {

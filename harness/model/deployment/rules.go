@@ -21,7 +21,7 @@ const (
 func Groups() []Group { return []Group{Group129, Group134, Group135, Group137} }
 
 // groupStarts holds the first release of every group but the oldest.
-var begins = []string{"v1.34.0", "v1.35.0", "v1.37.0"}
+var groupStarts = []string{"v1.34.0", "v1.35.0", "v1.37.0"}
 
 // Rules has one field for each behaviour that differs between versions. None affects ReplicaSet
 // sizes, so Reconcile takes no Rules.
@@ -31,12 +31,12 @@ type Rules struct {
 
 	// RequeuesAtMinReady rechecks a pod minReadySeconds after it became ready. Older releases wait
 	// a second longer. pkg/controller/replicaset/replica_set.go:507 (v1.34.2), :482 (v1.33.4)
-	ComesBackInTime bool
+	RequeuesAtMinReady bool
 
 	// SyncsOnEveryPodDeletion syncs a Recreate Deployment whenever one of its pods is deleted.
 	// Older releases sync only after the last pod, which they detect with a live list.
 	// deployment_controller.go:336 (v1.37.2), :356 (v1.34.2)
-	WakesForEveryPod bool
+	SyncsOnEveryPodDeletion bool
 
 	// ReportsTerminating sets status.terminatingReplicas on ReplicaSets and Deployments, so each
 	// pod that finishes terminating causes another ReplicaSet version. No decision uses the field.
@@ -50,18 +50,18 @@ func RulesForGroup(group Group) Rules {
 	case Group129:
 		return Rules{Group: Group129}
 	case Group134:
-		return Rules{Group: Group134, ComesBackInTime: true}
+		return Rules{Group: Group134, RequeuesAtMinReady: true}
 	case Group135:
-		return Rules{Group: Group135, ComesBackInTime: true, ReportsTerminating: true}
+		return Rules{Group: Group135, RequeuesAtMinReady: true, ReportsTerminating: true}
 	}
-	return Rules{Group: Group137, ComesBackInTime: true, ReportsTerminating: true, WakesForEveryPod: true}
+	return Rules{Group: Group137, RequeuesAtMinReady: true, ReportsTerminating: true, SyncsOnEveryPodDeletion: true}
 }
 
 // RulesFor returns the rules of a release such as "v1.37.2". For a release whose source was not
 // reviewed, it returns the nearest group and known is false. A non-release, such as a directory
 // build, gets the newest group.
 func RulesFor(version string) (rules Rules, known bool) {
-	group, known := k8sversion.Find(version, begins...)
+	group, known := k8sversion.FindGroup(version, groupStarts...)
 	return RulesForGroup(Groups()[group]), known
 }
 

@@ -3,42 +3,44 @@ package deployment
 import "fmt"
 
 // DeploymentMove is a change applied to a Deployment in steady state.
-type Move func(*Machine)
+type DeploymentMove func(*Machine)
 
 // DeployVersion returns a move that deploys a version whose pods all become available, one by one.
-func DeployAt(version string) Move { return DeployLimited(version, All) }
+func DeployVersion(version string) DeploymentMove { return DeployLimited(version, NoLimit) }
 
 // DeployLimited applies another version of which at most ready pods ever become
 // available. With less than all, the rollout stalls.
-func DeployLimited(version string, ready int) Move {
+func DeployLimited(version string, ready int) DeploymentMove {
 	return func(m *Machine) {
-		m.Limit(version, ready)
+		m.LimitAvailable(version, ready)
 		m.Deploy(version)
 	}
 }
 
 // ScaleTo changes spec.replicas.
-func ScaleTo(replicas int) Move { return func(m *Machine) { m.Scale(replicas) } }
+func ScaleTo(replicas int) DeploymentMove { return func(m *Machine) { m.Scale(replicas) } }
 
 // Recover lifts the limit on a version.
-func Recover(version string) Move { return func(m *Machine) { m.Limit(version, All) } }
+func Recover(version string) DeploymentMove {
+	return func(m *Machine) { m.LimitAvailable(version, NoLimit) }
+}
 
 // InitialVersion is the fully available version that Simulate starts with.
-const First = "v1"
+const InitialVersion = "v1"
 
 // settleLimit is far above what any rollout needs: each pod is written and becomes
 // available once or twice.
-func settleLimit(spec Spec) int { return 1000 + 100*spec.Most() }
+func settleLimit(spec Spec) int { return 1000 + 100*spec.MaxTotal() }
 
 // Simulate starts from InitialVersion, applies each move, runs both controllers until nothing
 // changes, and returns the trace. If a rollout stalls, the last row has its exact pod counts.
-func Play(spec Spec, moves ...Move) (Trace, error) {
+func Simulate(spec Spec, moves ...DeploymentMove) (Trace, error) {
 	if err := spec.Validate(); err != nil {
 		return Trace{}, err
 	}
 	m := NewMachine(spec)
-	m.Deploy(First)
-	moves = append([]Move{(*Machine).ResetTrace}, moves...)
+	m.Deploy(InitialVersion)
+	moves = append([]DeploymentMove{(*Machine).ResetTrace}, moves...)
 	m.Settle(settleLimit(spec))
 	for _, move := range moves {
 		move(m)

@@ -81,12 +81,12 @@ func (t Trace) Writes() []Write {
 }
 
 // MinAvailable returns the lowest number of available pods in any row, including Start.
-func (t Trace) LeastAvailable() int {
+func (t Trace) MinAvailable() int {
 	return slices.MinFunc(t.all(), func(a, b Row) int { return a.Available - b.Available }).Available
 }
 
 // MaxTotal returns the highest sum of spec.replicas in any row, including Start.
-func (t Trace) MostTotal() int {
+func (t Trace) MaxTotal() int {
 	return slices.MaxFunc(t.all(), func(a, b Row) int { return a.Total - b.Total }).Total
 }
 

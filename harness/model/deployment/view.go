@@ -48,11 +48,11 @@ func (s Spec) MaxUnavailable() int {
 }
 
 // MaxTotal returns the upper limit on the sum of spec.replicas of all ReplicaSets.
-func (s Spec) Most() int { return s.Replicas + s.MaxSurge() }
+func (s Spec) MaxTotal() int { return s.Replicas + s.MaxSurge() }
 
 // MinAvailable returns the number of available pods that a scale-down must preserve. It is 0 for
 // Recreate.
-func (s Spec) Least() int {
+func (s Spec) MinAvailable() int {
 	if s.Recreate {
 		return 0
 	}
@@ -82,7 +82,7 @@ type ReplicaSet struct {
 
 // CompareAge orders by creation time and then name, as the controller does.
 // pkg/controller/controller_utils.go:1232 (v1.37.2)
-func (r ReplicaSet) Older(other ReplicaSet) int {
+func (r ReplicaSet) CompareAge(other ReplicaSet) int {
 	return cmp.Or(cmp.Compare(r.Created, other.Created), cmp.Compare(r.Name, other.Name))
 }
 
@@ -104,7 +104,7 @@ const NoSet = -1
 // NewView sorts the ReplicaSets by age and finds the one named by spec.Template.
 func NewView(spec Spec, sets ...ReplicaSet) View {
 	v := View{Spec: spec, Sets: slices.Clone(sets)}
-	slices.SortFunc(v.Sets, ReplicaSet.Older)
+	slices.SortFunc(v.Sets, ReplicaSet.CompareAge)
 	v.New = slices.IndexFunc(v.Sets, func(r ReplicaSet) bool { return r.Name == spec.Template })
 	for _, r := range sets {
 		v.StatusReplicas += r.Pods

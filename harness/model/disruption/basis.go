@@ -38,29 +38,29 @@ const (
 )
 
 // ruleSources holds each rule's line number for every group.
-var places = map[Rule]sourceref.Place{
-	RuleNoBudget:  sourceref.PlaceOf(evictionGo, "", 231, 231, 231, 232),
-	RuleMany:      sourceref.PlaceOf(evictionGo, "", 223, 223, 223, 224),
-	RuleAlways:    sourceref.PlaceOf(evictionGo, "", 241, 241, 241, 242),
-	RuleIfHealthy: sourceref.PlaceOf(evictionGo, "", 247, 247, 247, 248),
-	RuleSpent:     sourceref.PlaceOf(evictionGo, "", 435, 435, 435, 446),
-	RuleCause:     sourceref.PlaceOf(evictionGo, "", 437, 437, 444, 455),
-	RuleCharge:    sourceref.PlaceOf(evictionGo, "", 441, 441, 460, 471),
-	RuleDelete:    sourceref.PlaceOf(evictionGo, "", 301, 301, 301, 302),
-	RuleExpected:  sourceref.PlaceOf(disruptionGo, "", 806, 808, 813, 815),
-	RuleHealthy:   sourceref.PlaceOf(disruptionGo, "", 912, 914, 919, 921),
-	RuleDisrupted: sourceref.PlaceOf(disruptionGo, "", 932, 934, 939, 941),
-	RuleAllowed:   sourceref.PlaceOf(disruptionGo, "", 996, 998, 1003, 1005),
-	RuleObserved:  sourceref.PlaceOf(disruptionGo, "", 989, 991, 996, 998),
-	RuleActive:    sourceref.PlaceOf(replicaSetGo, "", 715, 738, 804, 804),
+var ruleSources = map[Rule]sourceref.Locations{
+	RuleNoBudget:  sourceref.NewLocations(evictionGo, "", 231, 231, 231, 232),
+	RuleMany:      sourceref.NewLocations(evictionGo, "", 223, 223, 223, 224),
+	RuleAlways:    sourceref.NewLocations(evictionGo, "", 241, 241, 241, 242),
+	RuleIfHealthy: sourceref.NewLocations(evictionGo, "", 247, 247, 247, 248),
+	RuleSpent:     sourceref.NewLocations(evictionGo, "", 435, 435, 435, 446),
+	RuleCause:     sourceref.NewLocations(evictionGo, "", 437, 437, 444, 455),
+	RuleCharge:    sourceref.NewLocations(evictionGo, "", 441, 441, 460, 471),
+	RuleDelete:    sourceref.NewLocations(evictionGo, "", 301, 301, 301, 302),
+	RuleExpected:  sourceref.NewLocations(disruptionGo, "", 806, 808, 813, 815),
+	RuleHealthy:   sourceref.NewLocations(disruptionGo, "", 912, 914, 919, 921),
+	RuleDisrupted: sourceref.NewLocations(disruptionGo, "", 932, 934, 939, 941),
+	RuleAllowed:   sourceref.NewLocations(disruptionGo, "", 996, 998, 1003, 1005),
+	RuleObserved:  sourceref.NewLocations(disruptionGo, "", 989, 991, 996, 998),
+	RuleActive:    sourceref.NewLocations(replicaSetGo, "", 715, 738, 804, 804),
 }
 
 // AllRules lists the rules.
-func AllRules() []Rule { return slices.Sorted(maps.Keys(places)) }
+func AllRules() []Rule { return slices.Sorted(maps.Keys(ruleSources)) }
 
 // Basis returns the upstream source location of rule, or "" for an unknown rule.
 func (r Rules) Basis(rule Rule) string {
-	p, ok := places[rule]
+	p, ok := ruleSources[rule]
 	if !ok {
 		return ""
 	}

@@ -22,9 +22,9 @@ const (
 // pkg/apis/policy/validation/validation.go:53
 type Budget struct {
 	Name           string
-	MinAvailable   *intorpercent.Share `json:",omitempty"`
-	MaxUnavailable *intorpercent.Share `json:",omitempty"`
-	Policy         Policy              `json:",omitempty"`
+	MinAvailable   *intorpercent.IntOrPercent `json:",omitempty"`
+	MaxUnavailable *intorpercent.IntOrPercent `json:",omitempty"`
+	Policy         Policy                     `json:",omitempty"`
 }
 
 // Phase is status.phase of a pod.
@@ -79,9 +79,9 @@ func (b Budget) expected(pods []Pod, scales Scales) (expected, desired int, err 
 		expected += scale
 	}
 	if b.MaxUnavailable != nil {
-		return expected, max(0, expected-b.MaxUnavailable.Of(expected, true)), nil
+		return expected, max(0, expected-b.MaxUnavailable.Resolve(expected, true)), nil
 	}
-	return expected, b.MinAvailable.Of(expected, true), nil
+	return expected, b.MinAvailable.Resolve(expected, true), nil
 }
 
 // Status is the PDB status, which the controller writes and the API server uses to decide on

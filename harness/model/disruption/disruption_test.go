@@ -22,7 +22,7 @@ func running(name string) disruption.Pod {
 }
 
 func minAvailable(n int) disruption.Budget {
-	return disruption.Budget{Name: "b1", MinAvailable: &intorpercent.Share{Value: n}}
+	return disruption.Budget{Name: "b1", MinAvailable: &intorpercent.IntOrPercent{Value: n}}
 }
 
 // The case of upstream's TestUpdateDisruptedPods.
@@ -46,7 +46,7 @@ func TestLostAllowanceComesBackAfterTwoMinutes(t *testing.T) {
 	budget, pods := minAvailable(1), []disruption.Pod{running("p1"), running("p2")}
 	status := budget.Sync(disruption.Status{}, pods, nil, 0)
 	_, status = newest.Evict(disruption.Request{
-		Pod: pods[0], Guards: []disruption.Guard{{Budget: budget, Status: status}}, OtherUID: true,
+		Pod: pods[0], PDBs: []disruption.MatchingPDB{{Budget: budget, Status: status}}, OtherUID: true,
 	})
 	bounds := disruption.DeadlineBounds(0, time.Second)
 	for _, c := range []struct {
@@ -64,10 +64,10 @@ func TestLostAllowanceComesBackAfterTwoMinutes(t *testing.T) {
 func TestSecondEvictionAtOnceIsRefused(t *testing.T) {
 	budget, pods := minAvailable(2), []disruption.Pod{running("p1"), running("p2"), running("p3")}
 	status := budget.Sync(disruption.Status{}, pods, nil, 0)
-	first, status := newest.Evict(disruption.Request{Pod: pods[0], Guards: []disruption.Guard{{Budget: budget, Status: status}}})
-	second, _ := newest.Evict(disruption.Request{Pod: pods[1], Guards: []disruption.Guard{{Budget: budget, Status: status}}})
+	first, status := newest.Evict(disruption.Request{Pod: pods[0], PDBs: []disruption.MatchingPDB{{Budget: budget, Status: status}}})
+	second, _ := newest.Evict(disruption.Request{Pod: pods[1], PDBs: []disruption.MatchingPDB{{Budget: budget, Status: status}}})
 	looked := budget.Sync(status, pods, nil, 0)
-	third, _ := newest.Evict(disruption.Request{Pod: pods[1], Guards: []disruption.Guard{{Budget: budget, Status: looked}}})
+	third, _ := newest.Evict(disruption.Request{Pod: pods[1], PDBs: []disruption.MatchingPDB{{Budget: budget, Status: looked}}})
 	if first.Code != 201 || second.Code != 429 || third.Code != 429 {
 		t.Errorf("%d %d %d, want 201 429 429", first.Code, second.Code, third.Code)
 	}
@@ -79,16 +79,16 @@ func TestVersions(t *testing.T) {
 		"v1.37.2": {true, true, true}, "v1.33.0": {false, false, false}, "../fork": {true, true, false},
 	} {
 		rules, known := disruption.RulesFor(version)
-		if rules.TellsReason != want.reason || rules.CauseOnForbidden != want.cause || known != want.known {
+		if rules.ReportsReason != want.reason || rules.CauseOnForbidden != want.cause || known != want.known {
 			t.Errorf("%s: %+v known=%t", version, rules, known)
 		}
 	}
 }
 
 func genBudget(t *rapid.T) disruption.Budget {
-	limit := intorpercent.Share{Value: rapid.IntRange(0, 12).Draw(t, "limit")}
+	limit := intorpercent.IntOrPercent{Value: rapid.IntRange(0, 12).Draw(t, "limit")}
 	if rapid.Bool().Draw(t, "percent") {
-		limit = intorpercent.Share{Value: rapid.IntRange(0, 100).Draw(t, "percentage"), Percent: true}
+		limit = intorpercent.IntOrPercent{Value: rapid.IntRange(0, 100).Draw(t, "percentage"), Percent: true}
 	}
 	b := disruption.Budget{Name: "b1", Policy: rapid.SampledFrom([]disruption.Policy{"", disruption.IfHealthyBudget, disruption.AlwaysAllow}).Draw(t, "policy")}
 	if rapid.Bool().Draw(t, "minAvailable") {
@@ -100,9 +100,9 @@ func genBudget(t *rapid.T) disruption.Budget {
 }
 
 // Evictions never take the ready pods below desiredHealthy, and a drain terminates.
-func TestEvictionsKeepWhatIsDesired(t *testing.T) {
+func TestEvictionsKeepDesiredHealthy(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		d := disruption.Drill{
+		d := disruption.EvictionScript{
 			Replicas:    rapid.IntRange(0, 12).Draw(t, "replicas"),
 			Budgets:     []disruption.Budget{genBudget(t)},
 			Evictions:   rapid.IntRange(0, 20).Draw(t, "evictions"),
@@ -110,20 +110,20 @@ func TestEvictionsKeepWhatIsDesired(t *testing.T) {
 		}
 		d.Unready = rapid.IntRange(0, d.Replicas).Draw(t, "unready")
 		d.Surge = rapid.IntRange(0, 3).Draw(t, "surge")
-		trace := disruption.Play(newest, d)
-		if least := min(trace.Start.DesiredHealthy, trace.ReadyAtStart); trace.LeastReady() < least {
-			t.Fatalf("%d ready, want %d\n%s", trace.LeastReady(), least, trace)
+		trace := disruption.Simulate(newest, d)
+		if minimum := min(trace.Start.DesiredHealthy, trace.ReadyAtStart); trace.MinReady() < minimum {
+			t.Fatalf("%d ready, want %d\n%s", trace.MinReady(), minimum, trace)
 		}
 		for _, r := range trace.Rows {
-			if r.Answer.Deleted != (r.Answer.Code == 201) {
-				t.Fatalf("%+v", r.Answer)
+			if r.Response.Deleted != (r.Response.Code == 201) {
+				t.Fatalf("%+v", r.Response)
 			}
 		}
 	})
 }
 
 // disruptionsAllowed is currentHealthy minus desiredHealthy, and never negative.
-func TestAllowanceIsWhatIsHealthyBeyondDesired(t *testing.T) {
+func TestDisruptionsAllowedIsHealthyMinusDesired(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var pods []disruption.Pod
 		for range rapid.IntRange(0, 10).Draw(t, "pods") {
@@ -144,7 +144,7 @@ func TestAllowanceIsWhatIsHealthyBeyondDesired(t *testing.T) {
 	})
 }
 
-func TestEveryRuleHasAPlaceInEveryRelease(t *testing.T) {
+func TestEveryRuleHasASourceInEveryRelease(t *testing.T) {
 	for version, tag := range map[string]string{"v1.34.2": "v1.34.2", "v1.35.0": "v1.36.0", "v1.36.0": "v1.36.0", "v1.37.2": "v1.37.2"} {
 		rules, _ := disruption.RulesFor(version)
 		for _, rule := range disruption.AllRules() {

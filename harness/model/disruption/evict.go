@@ -19,7 +19,7 @@ const (
 const maxDisrupted = 2000
 
 // MatchingPDB is a PDB that selects the pod, with its status.
-type Guard struct {
+type MatchingPDB struct {
 	Budget Budget
 	Status Status
 }
@@ -27,7 +27,7 @@ type Guard struct {
 // A Request is a POST to pods/NAME/eviction.
 type Request struct {
 	Pod    Pod
-	Guards []Guard
+	PDBs   []MatchingPDB
 	Now    time.Duration
 	DryRun bool
 	// OtherUID adds a UID precondition that the pod does not meet. For a pod that is not subject to
@@ -37,7 +37,7 @@ type Request struct {
 }
 
 // Response holds the API server's response to an eviction and its side effects.
-type Answer struct {
+type Response struct {
 	// Code is the HTTP status code. For a pod with several PDBs, eviction.go:224 returns a Status
 	// instead of an error. The handler would send 201, but FinishRequest converts it to an error.
 	// apiserver v0.37.2, pkg/endpoints/handlers/finisher/finisher.go:61
@@ -54,24 +54,24 @@ type Answer struct {
 }
 
 // Evict returns the response to an eviction request and the PDB's resulting status. eviction.go:130
-func (r Rules) Evict(q Request) (Answer, Status) {
+func (r Rules) Evict(q Request) (Response, Status) {
 	var status Status
-	if len(q.Guards) == 1 {
-		status = q.Guards[0].Status
+	if len(q.PDBs) == 1 {
+		status = q.PDBs[0].Status
 	}
-	if !q.Pod.guarded() {
-		return q.remove(Answer{}, Conflict), status
+	if !q.Pod.subjectToPDB() {
+		return q.remove(Response{}, Conflict), status
 	}
-	switch len(q.Guards) {
+	switch len(q.PDBs) {
 	case 0:
-		return q.remove(Answer{}, Conflict), status
+		return q.remove(Response{}, Conflict), status
 	case 1:
 	default:
-		return Answer{Code: InternalServerError,
+		return Response{Code: InternalServerError,
 			Message: "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support."}, status
 	}
-	budget := q.Guards[0].Budget
-	if !q.Pod.Ready && budget.lets(status) {
+	budget := q.PDBs[0].Budget
+	if !q.Pod.Ready && budget.allowsUnhealthyEviction(status) {
 		// A pod that changed meanwhile could be ready, so the client must retry. A UID mismatch
 		// produces the same conflict. eviction.go:304
 		return q.remove(stillProcessed(budget), TooManyRequests), status
@@ -79,7 +79,7 @@ func (r Rules) Evict(q Request) (Answer, Status) {
 	if refused, ok := r.refuse(budget, status); ok {
 		return refused, status
 	}
-	answer := q.remove(Answer{Charged: !q.DryRun}, Conflict)
+	response := q.remove(Response{Charged: !q.DryRun}, Conflict)
 	if !q.DryRun {
 		status.DisruptionsAllowed--
 		status.Disrupted = maps.Clone(status.Disrupted)
@@ -88,24 +88,24 @@ func (r Rules) Evict(q Request) (Answer, Status) {
 		}
 		status.Disrupted[q.Pod.Name] = q.Now
 	}
-	return answer, status
+	return response, status
 }
 
 // subjectToPDB reports whether PDBs apply. They do not apply to pending, finished or terminating
 // pods. eviction.go:392
-func (p Pod) guarded() bool {
+func (p Pod) subjectToPDB() bool {
 	return p.Phase != Pending && p.Phase != Succeeded && p.Phase != Failed && !p.Deleting
 }
 
 // allowsUnhealthyEviction reports whether an unready pod may be evicted without using
 // disruptionsAllowed. Under IfHealthyBudget it may not if desiredHealthy is 0. eviction.go:241
-func (b Budget) lets(s Status) bool {
+func (b Budget) allowsUnhealthyEviction(s Status) bool {
 	return b.Policy == AlwaysAllow || s.CurrentHealthy >= s.DesiredHealthy && s.DesiredHealthy > 0
 }
 
 // remove deletes the pod. Preconditions are checked after disruptionsAllowed is decremented, so a
 // failure uses up one disruption until DeletionTimeout. eviction.go:302
-func (q Request) remove(a Answer, onConflict int) Answer {
+func (q Request) remove(a Response, onConflict int) Response {
 	if q.OtherUID {
 		a.Code = onConflict
 		if a.Message == "" {
@@ -113,21 +113,21 @@ func (q Request) remove(a Answer, onConflict int) Answer {
 		}
 		return a
 	}
-	return Answer{Code: Created, Charged: a.Charged, Deleted: !q.DryRun}
+	return Response{Code: Created, Charged: a.Charged, Deleted: !q.DryRun}
 }
 
 const violates = "Cannot evict pod as it would violate the pod's disruption budget."
 
 // stillProcessed models createTooManyRequestsError. eviction.go:414
-func stillProcessed(b Budget) Answer {
-	return Answer{
+func stillProcessed(b Budget) Response {
+	return Response{
 		Code: TooManyRequests, RetryAfter: 10, Message: violates,
 		Cause: fmt.Sprintf("The disruption budget %s is still being processed by the server.", b.Name),
 	}
 }
 
 // refuse returns the rejection, if any, from the checks in checkAndDecrement. eviction.go:425
-func (r Rules) refuse(b Budget, s Status) (Answer, bool) {
+func (r Rules) refuse(b Budget, s Status) (Response, bool) {
 	switch {
 	case s.Unobserved:
 		return stillProcessed(b), true
@@ -137,13 +137,13 @@ func (r Rules) refuse(b Budget, s Status) (Answer, bool) {
 		return r.forbid(b, "DisruptedPods map too big - too many evictions not confirmed by PDB controller",
 			"too many pending evictions not confirmed by PDB controller"), true
 	case s.DisruptionsAllowed == 0:
-		return Answer{Code: TooManyRequests, Message: violates, Cause: r.cause(b, s)}, true
+		return Response{Code: TooManyRequests, Message: violates, Cause: r.cause(b, s)}, true
 	}
-	return Answer{}, false
+	return Response{}, false
 }
 
-func (r Rules) forbid(b Budget, message, cause string) Answer {
-	a := Answer{Code: Forbidden, Message: fmt.Sprintf("poddisruptionbudget.policy %q is forbidden: %s", b.Name, message)}
+func (r Rules) forbid(b Budget, message, cause string) Response {
+	a := Response{Code: Forbidden, Message: fmt.Sprintf("poddisruptionbudget.policy %q is forbidden: %s", b.Name, message)}
 	if r.CauseOnForbidden {
 		a.Cause = fmt.Sprintf("The disruption budget %s does not allow evicting pods currently: %s", b.Name, cause)
 	}
@@ -153,9 +153,9 @@ func (r Rules) forbid(b Budget, message, cause string) Answer {
 // cause returns the message that explains why no disruption is allowed. eviction.go:450
 func (r Rules) cause(b Budget, s Status) string {
 	switch {
-	case r.TellsReason && s.SyncFailed != "":
+	case r.ReportsReason && s.SyncFailed != "":
 		return fmt.Sprintf("The disruption budget %s does not allow evicting pods currently because it failed sync: %s", b.Name, s.SyncFailed)
-	case !r.TellsReason || s.CurrentHealthy <= s.DesiredHealthy:
+	case !r.ReportsReason || s.CurrentHealthy <= s.DesiredHealthy:
 		return fmt.Sprintf("The disruption budget %s needs %d healthy pods and has %d currently", b.Name, s.DesiredHealthy, s.CurrentHealthy)
 	}
 	return fmt.Sprintf("The disruption budget %s does not allow evicting pods currently", b.Name)

@@ -9,7 +9,7 @@ type Rules struct {
 	group int
 	// ReportsReason explains why an eviction is rejected although enough pods are healthy. Older
 	// releases report "needs 2 healthy pods and has 3 currently". eviction.go:450; :437 (v1.34.2)
-	TellsReason bool
+	ReportsReason bool
 	// CauseOnForbidden adds a cause to the two 403 responses. eviction.go:432; :430 (v1.36.0)
 	CauseOnForbidden bool
 }
@@ -17,16 +17,16 @@ type Rules struct {
 // groups names the release ranges, oldest first. groupStarts holds the first release of every group
 // but the oldest, and tags the releases that the line numbers refer to.
 var (
-	groups = []string{"1.29-1.33", "1.34", "1.35-1.36", "1.37"}
-	begins = []string{"v1.34.0", "v1.35.0", "v1.37.0"}
-	tags   = []string{"v1.33.4", "v1.34.2", "v1.36.0", "v1.37.2"}
+	groups      = []string{"1.29-1.33", "1.34", "1.35-1.36", "1.37"}
+	groupStarts = []string{"v1.34.0", "v1.35.0", "v1.37.0"}
+	tags        = []string{"v1.33.4", "v1.34.2", "v1.36.0", "v1.37.2"}
 )
 
 // RulesFor returns the rules of a release such as "v1.37.2". For an unreviewed release or a
 // non-release, it returns the nearest rules and known is false.
 func RulesFor(version string) (rules Rules, known bool) {
-	group, known := k8sversion.Find(version, begins...)
-	return Rules{group: group, TellsReason: group >= 2, CauseOnForbidden: group >= 3}, known
+	group, known := k8sversion.FindGroup(version, groupStarts...)
+	return Rules{group: group, ReportsReason: group >= 2, CauseOnForbidden: group >= 3}, known
 }
 
 // Group returns the range of releases that the rules describe.

@@ -21,7 +21,7 @@ const (
 
 // EvictionScript describes sequential evictions of a Deployment's original pods. Rejected evictions
 // are retried, and the controller syncs before each one.
-type Drill struct {
+type EvictionScript struct {
 	Replicas int
 	// Unready is how many pods, starting with the first, are initially running but not ready.
 	Unready int
@@ -41,8 +41,8 @@ type Drill struct {
 
 // A Row is one eviction.
 type Row struct {
-	Pod    string
-	Answer Answer
+	Pod      string
+	Response Response
 	// Status is the first PDB's status after the controller's next sync.
 	Status Status
 	// Ready is the number of ready, non-terminating pods right after the response.
@@ -52,7 +52,7 @@ type Row struct {
 }
 
 // Snapshot holds the PDB status and the pod counts at one instant.
-type Look struct {
+type Snapshot struct {
 	Status Status
 	// Ready counts ready pods and Live all pods. Both exclude terminating pods.
 	Ready, Live int
@@ -67,64 +67,64 @@ type Trace struct {
 	// Snapshots holds the initial state and the state after each change: the API server's
 	// decrement, the sync that sees the unready replacement, and the sync that sees it ready.
 	// Replacements become ready one by one.
-	Looks []Look
+	Snapshots []Snapshot
 	// BlockedForever is true if the last rejection would repeat forever.
-	Forever bool
+	BlockedForever bool
 }
 
 const controller = "deployment"
 
 // simulator holds the state of a running EvictionScript.
-type player struct {
+type simulator struct {
 	rules    Rules
-	drill    Drill
+	drill    EvictionScript
 	pods     []Pod
-	guards   []Guard
+	pdbs     []MatchingPDB
 	targets  []string
 	trace    Trace
 	replaced int
 }
 
 // Simulate runs the evictions of a script and returns their results.
-func Play(rules Rules, d Drill) Trace {
-	p := &player{rules: rules, drill: d}
+func Simulate(rules Rules, d EvictionScript) Trace {
+	p := &simulator{rules: rules, drill: d}
 	for i := range d.Replicas + d.Surge {
 		name := fmt.Sprintf("pod-%d", i)
 		p.pods = append(p.pods, Pod{Name: name, Phase: Running, Ready: i >= d.Unready, Controller: controller})
 		p.targets = append(p.targets, name)
 	}
 	for _, b := range d.Budgets {
-		p.guards = append(p.guards, Guard{Budget: b})
+		p.pdbs = append(p.pdbs, MatchingPDB{Budget: b})
 	}
 	p.sync()
 	p.trace.Start, p.trace.ReadyAtStart = p.status(), p.ready()
-	p.look()
+	p.snapshot()
 	if d.Rounds > 0 {
 		p.rounds()
 		return p.trace
 	}
 	for (d.Evictions == 0 || len(p.trace.Rows) < d.Evictions) && len(p.targets) > 0 {
-		if p.evict(); d.Evictions == 0 && p.trace.Forever {
+		if p.evict(); d.Evictions == 0 && p.trace.BlockedForever {
 			break
 		}
 	}
 	return p.trace
 }
 
-func (p *player) sync() {
-	for i, g := range p.guards {
-		p.guards[i].Status = g.Budget.Sync(g.Status, p.pods, Scales{controller: p.drill.Replicas}, 0)
+func (p *simulator) sync() {
+	for i, g := range p.pdbs {
+		p.pdbs[i].Status = g.Budget.Sync(g.Status, p.pods, Scales{controller: p.drill.Replicas}, 0)
 	}
 }
 
-func (p *player) status() Status {
-	if len(p.guards) == 0 {
+func (p *simulator) status() Status {
+	if len(p.pdbs) == 0 {
 		return Status{}
 	}
-	return p.guards[0].Status
+	return p.pdbs[0].Status
 }
 
-func (p *player) ready() int {
+func (p *simulator) ready() int {
 	n := 0
 	for _, pod := range p.pods {
 		if pod.Ready {
@@ -134,23 +134,23 @@ func (p *player) ready() int {
 	return n
 }
 
-func (p *player) look() {
-	now := Look{Status: p.status(), Ready: p.ready(), Live: len(p.pods)}
+func (p *simulator) snapshot() {
+	now := Snapshot{Status: p.status(), Ready: p.ready(), Live: len(p.pods)}
 	now.Status.Disrupted = maps.Clone(now.Status.Disrupted)
-	p.trace.Looks = append(p.trace.Looks, now)
+	p.trace.Snapshots = append(p.trace.Snapshots, now)
 }
 
 // rounds drains the pods as kubectl does.
-func (p *player) rounds() {
+func (p *simulator) rounds() {
 	for round, idle := 1, 0; len(p.targets) > 0 && idle < p.drill.Rounds; round++ {
 		idle++
 		for _, name := range slices.Clone(p.targets) {
-			row := p.ask(name)
+			row := p.requestEviction(name)
 			row.Round = round
-			if row.Answer.Deleted {
+			if row.Response.Deleted {
 				idle = 0
 			}
-			if row.Answer.Code == InternalServerError {
+			if row.Response.Code == InternalServerError {
 				p.drop(name)
 			}
 			p.sync()
@@ -161,46 +161,46 @@ func (p *player) rounds() {
 			p.getReady()
 		}
 	}
-	p.trace.Forever = len(p.targets) > 0
+	p.trace.BlockedForever = len(p.targets) > 0
 }
 
-func (p *player) evict() {
-	row := p.ask(p.targets[0])
-	answer := row.Answer
+func (p *simulator) evict() {
+	row := p.requestEviction(p.targets[0])
+	response := row.Response
 	if p.drill.Replacement == AfterEach {
 		p.getReady()
 	}
-	p.trace.Forever = !answer.Deleted && !(p.drill.Replacement == AfterRefusal && p.getReady())
+	p.trace.BlockedForever = !response.Deleted && !(p.drill.Replacement == AfterRefusal && p.getReady())
 	p.sync()
 	row.Status = p.status()
 	p.trace.Rows = append(p.trace.Rows, row)
 }
 
 // requestEviction evicts a pod and, on success, creates its replacement.
-func (p *player) ask(name string) Row {
+func (p *simulator) requestEviction(name string) Row {
 	target := slices.IndexFunc(p.pods, func(pod Pod) bool { return pod.Name == name })
-	answer, status := p.rules.Evict(Request{Pod: p.pods[target], Guards: p.guards})
-	if len(p.guards) == 1 {
-		p.guards[0].Status = status
+	response, status := p.rules.Evict(Request{Pod: p.pods[target], PDBs: p.pdbs})
+	if len(p.pdbs) == 1 {
+		p.pdbs[0].Status = status
 	}
-	if answer.Deleted {
+	if response.Deleted {
 		p.pods = slices.Delete(p.pods, target, target+1)
 		p.drop(name)
-		p.look()
+		p.snapshot()
 		p.replace()
 		p.sync()
-		p.look()
+		p.snapshot()
 	}
-	return Row{Pod: name, Answer: answer, Ready: p.ready()}
+	return Row{Pod: name, Response: response, Ready: p.ready()}
 }
 
 // drop removes a pod from the eviction targets.
-func (p *player) drop(name string) {
+func (p *simulator) drop(name string) {
 	p.targets = slices.DeleteFunc(p.targets, func(target string) bool { return target == name })
 }
 
 // replace creates pods up to the desired replicas. Surge pods are not replaced.
-func (p *player) replace() {
+func (p *simulator) replace() {
 	for len(p.pods) < p.drill.Replicas {
 		p.pods = append(p.pods, Pod{Name: fmt.Sprintf("new-%d", p.replaced), Phase: Running, Controller: controller})
 		p.replaced++
@@ -209,13 +209,13 @@ func (p *player) replace() {
 
 // getReady lets the new pods become ready, one after the other, and reports whether there
 // were any.
-func (p *player) getReady() bool {
+func (p *simulator) getReady() bool {
 	changed := false
 	for i, pod := range p.pods {
 		if !pod.Ready && strings.HasPrefix(pod.Name, "new-") {
 			p.pods[i].Ready, changed = true, true
 			p.sync()
-			p.look()
+			p.snapshot()
 		}
 	}
 	return changed
@@ -225,7 +225,7 @@ func (p *player) getReady() bool {
 func (t Trace) Codes() []int {
 	var out []int
 	for _, r := range t.Rows {
-		out = append(out, r.Answer.Code)
+		out = append(out, r.Response.Code)
 	}
 	return out
 }
@@ -240,31 +240,31 @@ func (t Trace) Allowed() []int {
 }
 
 // Sequence maps each snapshot to a value and drops consecutive repeats.
-func (t Trace) Seen(number func(Look) int) []int {
+func (t Trace) Sequence(number func(Snapshot) int) []int {
 	var out []int
-	for _, look := range t.Looks {
+	for _, look := range t.Snapshots {
 		out = append(out, number(look))
 	}
 	return slices.Compact(out)
 }
 
 // MinReady returns the lowest number of ready pods. 0 means an outage.
-func (t Trace) LeastReady() int {
-	least := t.ReadyAtStart
+func (t Trace) MinReady() int {
+	minimum := t.ReadyAtStart
 	for _, r := range t.Rows {
-		least = min(least, r.Ready)
+		minimum = min(minimum, r.Ready)
 	}
-	return least
+	return minimum
 }
 
 // String formats the trace with one line per eviction.
 func (t Trace) String() string {
 	var b strings.Builder
 	for _, r := range t.Rows {
-		fmt.Fprintf(&b, "evict %s: %d, ready=%d healthy=%d/%d allowed=%d %s\n", r.Pod, r.Answer.Code, r.Ready,
-			r.Status.CurrentHealthy, r.Status.DesiredHealthy, r.Status.DisruptionsAllowed, r.Answer.Cause)
+		fmt.Fprintf(&b, "evict %s: %d, ready=%d healthy=%d/%d allowed=%d %s\n", r.Pod, r.Response.Code, r.Ready,
+			r.Status.CurrentHealthy, r.Status.DesiredHealthy, r.Status.DisruptionsAllowed, r.Response.Cause)
 	}
-	if t.Forever {
+	if t.BlockedForever {
 		b.WriteString("and so for ever\n")
 	}
 	return b.String()

@@ -48,7 +48,7 @@ func TestCalculate(t *testing.T) {
 			t.Errorf("%s: %d, %v, want %d", name, got, err, c.want)
 		}
 	}
-	if _, err := newest.Calculate(8, at(100), Pods{Missing: 8}); !errors.Is(err, ErrNoReading) {
+	if _, err := newest.Calculate(8, at(100), Pods{Missing: 8}); !errors.Is(err, ErrNoMetrics) {
 		t.Errorf("without a reading: %v", err)
 	}
 }
@@ -60,7 +60,7 @@ func TestTheEndsOfTheTolerance(t *testing.T) {
 		rules, _ := RulesFor(version)
 		for i, percent := range []int{90, 109, 110, 111} {
 			size, err := rules.Calculate(10, at(percent), Pods{Measured: 10})
-			external := rules.CalculateExternal(External{Total: int64(10 * percent), Target: 100}, 10)
+			external := rules.CalculateExternal(ExternalMetric{Total: int64(10 * percent), Target: 100}, 10)
 			if err != nil || size != want[i] || external != want[i] {
 				t.Errorf("%s at %d %%: %d pods, %d of something external, %v, want %d", version, percent, size, external, err, want[i])
 			}
@@ -87,7 +87,7 @@ func TestCalculateExternal(t *testing.T) {
 		"no pod":                                    {1000, 0, 10},
 		"nothing, and no pod":                       {0, 0, 0},
 	} {
-		if got := newest.CalculateExternal(External{Total: int64(10 * c.load), Target: 1000}, c.replicas); got != c.want {
+		if got := newest.CalculateExternal(ExternalMetric{Total: int64(10 * c.load), Target: 1000}, c.replicas); got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)
 		}
 	}
@@ -97,7 +97,7 @@ func TestCalculateExternal(t *testing.T) {
 // highest recommendation wins.
 func TestSyncExternal(t *testing.T) {
 	t.Parallel()
-	load := func(percent int64) External { return External{Total: 10 * percent, Target: 1000} }
+	load := func(percent int64) ExternalMetric { return ExternalMetric{Total: 10 * percent, Target: 1000} }
 	type look struct {
 		load     int64
 		replicas int
@@ -113,7 +113,7 @@ func TestSyncExternal(t *testing.T) {
 		"a canary pod is adopted, and stays": {40, []look{{1000, 11}, {1000, 13}, {1000, 10}}, []int{11, 11, 11}},
 		"less is not believed yet":           {40, []look{{500, 10}, {500, 10}}, []int{10, 10}},
 	} {
-		a, got := newest.New(Bounds{Min: 1, Max: c.most}, Usage{}, 10), []int(nil)
+		a, got := newest.NewAutoscaler(Bounds{Min: 1, Max: c.most}, Usage{}, 10), []int(nil)
 		for _, l := range c.looks {
 			a = a.SyncExternal(load(l.load), l.replicas)
 			got = append(got, a.Current)
@@ -140,7 +140,7 @@ func TestSettle(t *testing.T) {
 		"below the bounds":                         {2, 100, Bounds{5, 12}, []int{2, 5}},
 		"above the bounds":                         {20, 100, Bounds{5, 12}, []int{20, 12}},
 	} {
-		if got, _ := newest.New(c.bounds, at(c.usage), c.from).Settle(); !slices.Equal(got, c.want) {
+		if got, _ := newest.NewAutoscaler(c.bounds, at(c.usage), c.from).Settle(); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}
@@ -165,7 +165,7 @@ func TestExplore(t *testing.T) {
 		"far below":            {80, Bounds{8, 50}, []int{8}, true},
 		"in more than one way": {85, Bounds{8, 12}, []int{8, 9, 10, 11, 12}, false},
 	} {
-		got := newest.New(c.bounds, at(c.usage), 8).Explore(quarter)
+		got := newest.NewAutoscaler(c.bounds, at(c.usage), 8).Explore(quarter)
 		if !slices.Equal(got.Sizes, c.sizes) || got.Unique != c.unique {
 			t.Errorf("%s: %v, unique %v, want %v, %v", name, got.Sizes, got.Unique, c.sizes, c.unique)
 		}
@@ -176,7 +176,7 @@ func TestClimb(t *testing.T) {
 	t.Parallel()
 	var got []int
 	for syncs := range 8 {
-		got = append(got, newest.New(Bounds{8, 50}, at(85), 8).Climb(quarter, syncs))
+		got = append(got, newest.NewAutoscaler(Bounds{8, 50}, at(85), 8).SizeAfterSurges(quarter, syncs))
 	}
 	if want := []int{8, 9, 11, 12, 13, 15, 17, 19}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
@@ -190,7 +190,7 @@ func draw(t *rapid.T) (Autoscaler, Pods) {
 		Measured: rapid.IntRange(0, 60).Draw(t, "measured"), Missing: rapid.IntRange(0, 20).Draw(t, "missing"),
 		Pending: rapid.IntRange(0, 20).Draw(t, "pending"),
 	}
-	return newest.New(bounds, at(rapid.IntRange(1, 300).Draw(t, "usage")), from), pods
+	return newest.NewAutoscaler(bounds, at(rapid.IntRange(1, 300).Draw(t, "usage")), from), pods
 }
 
 // A sync stays inside the bounds, never more than doubles, and never shrinks the
@@ -207,7 +207,7 @@ func TestSyncStaysInsideItsBounds(t *testing.T) {
 }
 
 // Usage within the tolerance keeps the size, whatever an update does to the pods.
-func TestInsideTheToleranceNothingMoves(t *testing.T) {
+func TestSizeIsStableWithinTolerance(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		a, pods := draw(t)
@@ -233,11 +233,11 @@ func TestMissingReadingsKeepTheDirection(t *testing.T) {
 }
 
 // For any sequence of syncs during an update, the size stays within the envelope.
-func TestTheEnvelopeHolds(t *testing.T) {
+func TestSizesStayWithinEnvelope(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		from := rapid.IntRange(1, 12).Draw(t, "replicas")
-		a := newest.New(Bounds{1, rapid.IntRange(from, 20).Draw(t, "max")}, at(rapid.IntRange(50, 200).Draw(t, "usage")), from)
+		a := newest.NewAutoscaler(Bounds{1, rapid.IntRange(from, 20).Draw(t, "max")}, at(rapid.IntRange(50, 200).Draw(t, "usage")), from)
 		envelope := a.Explore(quarter)
 		for range rapid.IntRange(1, 6).Draw(t, "syncs") {
 			running := rapid.IntRange(1, quarter(a.Current)).Draw(t, "running")

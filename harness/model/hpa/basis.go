@@ -38,31 +38,31 @@ const (
 // tags holds the releases that the line numbers refer to. groupStarts holds the first release of
 // every group but the oldest.
 var (
-	tags   = []string{"v1.32.3", "v1.33.4", "v1.34.2", "v1.35.4", "v1.36.3", "v1.37.2"}
-	begins = []string{"v1.33.0", "v1.34.0", "v1.35.0", "v1.36.0", "v1.37.0"}
+	tags        = []string{"v1.32.3", "v1.33.4", "v1.34.2", "v1.35.4", "v1.36.3", "v1.37.2"}
+	groupStarts = []string{"v1.33.0", "v1.34.0", "v1.35.0", "v1.36.0", "v1.37.0"}
 )
 
 // ruleSources holds each rule's line number for every tag.
-var places = map[Rule]sourceref.Place{
-	RuleBase:       sourceref.PlaceOf(horizontalGo, "", 307, 310, 311, 321, 321, 386),
-	RuleActive:     sourceref.PlaceOf(horizontalGo, "", 344, 347, 348, 358, 358, 423),
-	RuleIgnored:    sourceref.PlaceOf(calculatorGo, "", 383, 395, 414, 427, 427, 427),
-	RuleReady:      sourceref.PlaceOf(calculatorGo, "", 419, 431, 450, 463, 463, 463),
-	RuleTolerance:  sourceref.PlaceOf(calculatorGo, "", 204, 216, 219, 219, 219, 219),
-	RuleMultiple:   sourceref.PlaceOf(calculatorGo, "", 208, 220, 223, 223, 223, 223),
-	RuleMissing:    sourceref.PlaceOf(calculatorGo, "", 213, 225, 228, 228, 228, 228),
-	RuleDirection:  sourceref.PlaceOf(calculatorGo, "", 242, 254, 257, 257, 257, 257),
-	RuleStabilized: sourceref.PlaceOf(horizontalGo, "", 931, 929, 972, 989, 1044, 1095),
-	RuleBounds:     sourceref.PlaceOf(horizontalGo, "", 1236, 1234, 1277, 1294, 1349, 1400),
-	RuleStatus:     sourceref.PlaceOf(horizontalGo, "", 1380, 1378, 1421, 1438, 1493, 1548),
-	RulePeriod:     sourceref.PlaceOf(horizontalGo, "", 287, 290, 291, 301, 301, 366),
-	RuleStatusSize: sourceref.PlaceOf(calculatorGo, "", 368, 380, 388, 401, 401, 401),
-	RuleExternal:   sourceref.PlaceOf(calculatorGo, "", 372, 384, 392, 405, 405, 405),
-	RuleHighest:    sourceref.PlaceOf(horizontalGo, "", 326, 329, 330, 340, 340, 405),
+var ruleSources = map[Rule]sourceref.Locations{
+	RuleBase:       sourceref.NewLocations(horizontalGo, "", 307, 310, 311, 321, 321, 386),
+	RuleActive:     sourceref.NewLocations(horizontalGo, "", 344, 347, 348, 358, 358, 423),
+	RuleIgnored:    sourceref.NewLocations(calculatorGo, "", 383, 395, 414, 427, 427, 427),
+	RuleReady:      sourceref.NewLocations(calculatorGo, "", 419, 431, 450, 463, 463, 463),
+	RuleTolerance:  sourceref.NewLocations(calculatorGo, "", 204, 216, 219, 219, 219, 219),
+	RuleMultiple:   sourceref.NewLocations(calculatorGo, "", 208, 220, 223, 223, 223, 223),
+	RuleMissing:    sourceref.NewLocations(calculatorGo, "", 213, 225, 228, 228, 228, 228),
+	RuleDirection:  sourceref.NewLocations(calculatorGo, "", 242, 254, 257, 257, 257, 257),
+	RuleStabilized: sourceref.NewLocations(horizontalGo, "", 931, 929, 972, 989, 1044, 1095),
+	RuleBounds:     sourceref.NewLocations(horizontalGo, "", 1236, 1234, 1277, 1294, 1349, 1400),
+	RuleStatus:     sourceref.NewLocations(horizontalGo, "", 1380, 1378, 1421, 1438, 1493, 1548),
+	RulePeriod:     sourceref.NewLocations(horizontalGo, "", 287, 290, 291, 301, 301, 366),
+	RuleStatusSize: sourceref.NewLocations(calculatorGo, "", 368, 380, 388, 401, 401, 401),
+	RuleExternal:   sourceref.NewLocations(calculatorGo, "", 372, 384, 392, 405, 405, 405),
+	RuleHighest:    sourceref.NewLocations(horizontalGo, "", 326, 329, 330, 340, 340, 405),
 }
 
 // AllRules lists the rules.
-func AllRules() []Rule { return slices.Sorted(maps.Keys(places)) }
+func AllRules() []Rule { return slices.Sorted(maps.Keys(ruleSources)) }
 
 // Rules selects the HPA behaviour of one release.
 type Rules struct{ at int }
@@ -70,7 +70,7 @@ type Rules struct{ at int }
 // RulesFor returns the rules of a release such as "v1.37.2". For an unreviewed release or a
 // non-release, it returns the nearest rules and known is false.
 func RulesFor(version string) (rules Rules, known bool) {
-	at, known := k8sversion.Find(version, begins...)
+	at, known := k8sversion.FindGroup(version, groupStarts...)
 	return Rules{at}, known
 }
 
@@ -79,7 +79,7 @@ func (r Rules) Tag() string { return tags[r.at] }
 
 // Basis returns the upstream source location of rule, or "" for an unknown rule.
 func (r Rules) Basis(rule Rule) string {
-	p, ok := places[rule]
+	p, ok := ruleSources[rule]
 	if !ok {
 		return ""
 	}

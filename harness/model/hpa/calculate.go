@@ -21,7 +21,7 @@ type Pods struct {
 }
 
 // ErrNoMetrics is returned when no pod has metrics. The sync then fails and changes nothing.
-var ErrNoReading = errors.New("no pod has a reading")
+var ErrNoMetrics = errors.New("no pod has a reading")
 
 // Usage holds the usage of each measured pod and the target usage.
 type Usage struct{ Each, Target int64 }
@@ -30,12 +30,12 @@ type Usage struct{ Each, Target int64 }
 // replica_calculator.go:193, v1.37.2).
 func (r Rules) Calculate(current int, usage Usage, pods Pods) (int, error) {
 	if pods.Measured == 0 {
-		return 0, ErrNoReading
+		return 0, ErrNoMetrics
 	}
 	ratio := usage.ratio(pods.Measured, pods.Measured, 0)
 	upWithPending := pods.Pending > 0 && ratio > 1
 	if !upWithPending && pods.Missing == 0 {
-		if r.within(ratio) {
+		if r.withinTolerance(ratio) {
 			return current, nil
 		}
 		return ceil(ratio, pods.Measured), nil // includes surge pods, and does not check the direction
@@ -50,13 +50,13 @@ func (r Rules) Calculate(current int, usage Usage, pods Pods) (int, error) {
 	if upWithPending {
 		counted += pods.Pending
 	}
-	return r.again(current, ratio, usage.ratio(pods.Measured, counted, atTarget), counted), nil
+	return r.adjustForMissingMetrics(current, ratio, usage.ratio(pods.Measured, counted, atTarget), counted), nil
 }
 
 // adjustForMissingMetrics returns the recommendation after values were assumed for pods without
 // metrics. It keeps the current size if the direction would reverse.
-func (r Rules) again(current int, before, now float64, counted int) int {
-	if r.within(now) || before < 1 && now > 1 || before > 1 && now < 1 {
+func (r Rules) adjustForMissingMetrics(current int, before, now float64, counted int) int {
+	if r.withinTolerance(now) || before < 1 && now > 1 || before > 1 && now < 1 {
 		return current
 	}
 	proposed := ceil(now, counted)
@@ -78,7 +78,7 @@ func (u Usage) ratio(measured, counted, atTarget int) float64 {
 // to get upstream's run-time rounding; the constant 1.0 + 0.1 is a different number. Releases
 // before 1.33 compare the distance from 1, which for 1.1 rounds to more than 0.1
 // (replica_calculator.go:203, v1.32.3).
-func (r Rules) within(ratio float64) bool {
+func (r Rules) withinTolerance(ratio float64) bool {
 	one, t := 1.0, tolerance
 	if r.at == 0 {
 		return math.Abs(one-ratio) <= t
@@ -90,13 +90,13 @@ func ceil(ratio float64, pods int) int { return int(math.Ceil(ratio * float64(po
 
 // ExternalMetric is an external metric with an AverageValue target, such as requests per second.
 // Total is the load on all pods, and Target the desired load per pod.
-type External struct{ Total, Target int64 }
+type ExternalMetric struct{ Total, Target int64 }
 
 // CalculateExternal returns the recommended replica count for an external metric
 // (GetExternalPerPodMetricReplicas, replica_calculator.go:382, v1.37.2). Within the tolerance it
 // returns the target's status.replicas, not spec.replicas.
-func (r Rules) CalculateExternal(load External, replicas int) int {
-	if r.within(float64(load.Total) / (float64(load.Target) * float64(replicas))) {
+func (r Rules) CalculateExternal(load ExternalMetric, replicas int) int {
+	if r.withinTolerance(float64(load.Total) / (float64(load.Target) * float64(replicas))) {
 		return replicas
 	}
 	return int(math.Ceil(float64(load.Total) / float64(load.Target)))

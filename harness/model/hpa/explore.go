@@ -4,13 +4,13 @@ import "slices"
 
 // NextSizes returns every new size that one sync can choose, for any mix of measured, unmeasured
 // and pending pods up to maxPods.
-func (a Autoscaler) Nexts(most int) []int {
+func (a Autoscaler) NextSizes(maxPods int) []int {
 	if a.Current >= a.Bounds.Max { // the size never decreases
 		return nil
 	}
 	var out []int
-	for running := 1; running <= most; running++ {
-		for _, pending := range []int{0, most - running} {
+	for running := 1; running <= maxPods; running++ {
+		for _, pending := range []int{0, maxPods - running} {
 			for _, next := range a.syncs(running, pending) {
 				if next.Current != a.Current && !slices.Contains(out, next.Current) {
 					out = append(out, next.Current)
@@ -48,7 +48,7 @@ func (a Autoscaler) Reaches(size, running, pending int) (reached Autoscaler, ok 
 }
 
 // MaxPodsFunc returns how many pods a target with the given replicas can have during an update.
-type Most func(replicas int) int
+type MaxPodsFunc func(replicas int) int
 
 // Envelope describes the sizes that the HPA can choose during an update.
 type Envelope struct {
@@ -59,17 +59,17 @@ type Envelope struct {
 }
 
 // IsConstant reports whether the size cannot change.
-func (e Envelope) Constant() bool { return len(e.Sizes) == 1 }
+func (e Envelope) IsConstant() bool { return len(e.Sizes) == 1 }
 
 // MaxSize returns the largest reachable size.
-func (e Envelope) Greatest() int { return e.Sizes[len(e.Sizes)-1] }
+func (e Envelope) MaxSize() int { return e.Sizes[len(e.Sizes)-1] }
 
 // Explore returns all sizes that syncs during an update can reach. Sizes only grow, because the
 // stabilization window is longer than any drill.
-func (a Autoscaler) Explore(most Most) Envelope {
+func (a Autoscaler) Explore(maxPods MaxPodsFunc) Envelope {
 	out := Envelope{Sizes: []int{a.Current}, Unique: true}
 	for i := 0; i < len(out.Sizes); i++ {
-		nexts := a.At(out.Sizes[i]).Nexts(most(out.Sizes[i]))
+		nexts := a.WithSize(out.Sizes[i]).NextSizes(maxPods(out.Sizes[i]))
 		out.Unique = out.Unique && len(nexts) <= 1
 		for _, n := range nexts {
 			if !slices.Contains(out.Sizes, n) {
@@ -82,16 +82,16 @@ func (a Autoscaler) Explore(most Most) Envelope {
 }
 
 // WithSize returns the autoscaler's state after it has scaled to size.
-func (a Autoscaler) At(size int) Autoscaler {
+func (a Autoscaler) WithSize(size int) Autoscaler {
 	a.Current, a.highest = size, max(a.highest, size)
 	return a
 }
 
 // SizeAfterSurges returns the size after the given number of syncs, if each sync sees the full
 // surge running but not yet ready.
-func (a Autoscaler) Climb(most Most, syncs int) int {
+func (a Autoscaler) SizeAfterSurges(maxPods MaxPodsFunc, syncs int) int {
 	for range syncs {
-		a = a.Sync(Pods{Measured: most(a.Current)})
+		a = a.Sync(Pods{Measured: maxPods(a.Current)})
 	}
 	return a.Current
 }

@@ -6,7 +6,7 @@ import "time"
 const (
 	// StabilizationWindow is how long a higher recommendation overrides lower ones
 	// (config/v1alpha1/defaults.go:44, v1.37.2).
-	Stabilization = 5 * time.Minute
+	StabilizationWindow = 5 * time.Minute
 )
 
 // Bounds are minReplicas and maxReplicas.
@@ -25,7 +25,7 @@ type Autoscaler struct {
 }
 
 // NewAutoscaler returns the controller's state at its first sync.
-func (r Rules) New(bounds Bounds, usage Usage, current int) Autoscaler {
+func (r Rules) NewAutoscaler(bounds Bounds, usage Usage, current int) Autoscaler {
 	return Autoscaler{rules: r, Bounds: bounds, Usage: usage, Current: current, highest: current}
 }
 
@@ -37,7 +37,7 @@ func (a Autoscaler) Sync(pods Pods) Autoscaler {
 
 // SyncExternal returns the state after one sync with an external metric. replicas is
 // status.replicas of the target's scale subresource.
-func (a Autoscaler) SyncExternal(load External, replicas int) Autoscaler {
+func (a Autoscaler) SyncExternal(load ExternalMetric, replicas int) Autoscaler {
 	return a.adopt(a.rules.CalculateExternal(load, replicas), nil)
 }
 

@@ -10,14 +10,14 @@ import (
 )
 
 // IntOrPercent is an absolute number or a percentage of a total.
-type Share struct {
+type IntOrPercent struct {
 	Value   int
 	Percent bool
 }
 
 // Resolve returns the absolute value for the given total, rounding a percentage up or down. See
 // GetScaledValueFromIntOrPercent in k8s.io/apimachinery/pkg/util/intstr/intstr.go (v0.37.2).
-func (s Share) Of(total int, roundUp bool) int {
+func (s IntOrPercent) Resolve(total int, roundUp bool) int {
 	if !s.Percent {
 		return s.Value
 	}
@@ -28,7 +28,7 @@ func (s Share) Of(total int, roundUp bool) int {
 }
 
 // String formats the value as in a manifest.
-func (s Share) String() string {
+func (s IntOrPercent) String() string {
 	if s.Percent {
 		return strconv.Itoa(s.Value) + "%"
 	}
@@ -37,17 +37,17 @@ func (s Share) String() string {
 
 // Parse parses "2" or "25%". Like the API server, it rejects negative values and percentages above
 // 100.
-func Parse(text string) (Share, error) {
+func Parse(text string) (IntOrPercent, error) {
 	digits, percent := strings.CutSuffix(text, "%")
 	n, err := strconv.Atoi(digits)
 	if err != nil || n < 0 || percent && n > 100 {
-		return Share{}, fmt.Errorf("%q is neither a number nor a percentage from 0%% to 100%%", text)
+		return IntOrPercent{}, fmt.Errorf("%q is neither a number nor a percentage from 0%% to 100%%", text)
 	}
-	return Share{Value: n, Percent: percent}, nil
+	return IntOrPercent{Value: n, Percent: percent}, nil
 }
 
 // MarshalJSON writes 2 or "25%".
-func (s Share) MarshalJSON() ([]byte, error) {
+func (s IntOrPercent) MarshalJSON() ([]byte, error) {
 	if s.Percent {
 		return json.Marshal(s.String())
 	}
@@ -55,7 +55,7 @@ func (s Share) MarshalJSON() ([]byte, error) {
 }
 
 // UnmarshalJSON reads 2, "2" or "25%".
-func (s *Share) UnmarshalJSON(data []byte) error {
+func (s *IntOrPercent) UnmarshalJSON(data []byte) error {
 	text := string(data)
 	if unquoted, err := strconv.Unquote(text); err == nil {
 		text = unquoted
@@ -69,4 +69,4 @@ func (s *Share) UnmarshalJSON(data []byte) error {
 }
 
 // ParamType returns the type name shown in parameter lists.
-func (Share) ParamType() string { return "number or %" }
+func (IntOrPercent) ParamType() string { return "number or %" }

@@ -28,7 +28,7 @@ func TestShareOfATotal(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if down, up := s.Of(c.total, false), s.Of(c.total, true); down != c.down || up != c.up {
+		if down, up := s.Resolve(c.total, false), s.Resolve(c.total, true); down != c.down || up != c.up {
 			t.Errorf("%s of %d is %d or %d, want %d or %d", c.text, c.total, down, up, c.down, c.up)
 		}
 	}
@@ -44,7 +44,7 @@ func TestParseRefuses(t *testing.T) {
 
 func TestTextAndJSONRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s := intorpercent.Share{Value: rapid.IntRange(0, 100).Draw(t, "value"), Percent: rapid.Bool().Draw(t, "percent")}
+		s := intorpercent.IntOrPercent{Value: rapid.IntRange(0, 100).Draw(t, "value"), Percent: rapid.Bool().Draw(t, "percent")}
 		parsed, err := intorpercent.Parse(s.String())
 		if err != nil || parsed != s {
 			t.Fatalf("%s: %v, %v", s, parsed, err)
@@ -53,7 +53,7 @@ func TestTextAndJSONRoundTrip(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var back intorpercent.Share
+		var back intorpercent.IntOrPercent
 		if err := json.Unmarshal(data, &back); err != nil || back != s {
 			t.Fatalf("%s: %v, %v", data, back, err)
 		}

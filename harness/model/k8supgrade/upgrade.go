@@ -57,7 +57,7 @@ const (
 const null = "v1.34 no longer writes the template's creationTimestamp: null, so the template seems to be another one"
 
 // Predict returns the effect on w of upgrading the controller manager between two releases.
-func Over(w Workload, from, to string) Outcome {
+func Predict(w Workload, from, to string) Outcome {
 	if semver.Compare(from, withoutNull) >= 0 || semver.Compare(to, withoutNull) < 0 {
 		return Outcome{Effect: Untouched}
 	}

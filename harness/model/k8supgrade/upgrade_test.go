@@ -6,7 +6,7 @@ import (
 	"reckon.dev/reckon/harness/model/k8supgrade"
 )
 
-func TestWhatAReleaseDoesToWhatItFinds(t *testing.T) {
+func TestUpgradeEffects(t *testing.T) {
 	t.Parallel()
 	set := k8supgrade.Workload{Kind: "StatefulSet", Replicas: 3}
 	partitioned, byHand, empty := set, set, set
@@ -29,7 +29,7 @@ func TestWhatAReleaseDoesToWhatItFinds(t *testing.T) {
 		"a DaemonSet within later ones": {k8supgrade.Workload{Kind: "DaemonSet"}, "v1.34.3", "v1.35.0", k8supgrade.Untouched, 0},
 		"a Deployment":                  {k8supgrade.Workload{Kind: "Deployment", Replicas: 3}, "v1.33.4", "v1.34.0", k8supgrade.Untouched, 0},
 	} {
-		got := k8supgrade.Over(c.of, c.from, c.to)
+		got := k8supgrade.Predict(c.of, c.from, c.to)
 		if got.Effect != c.effect || got.Pods != c.pods || (got.Effect == k8supgrade.Untouched) != (len(got.Basis) == 0) {
 			t.Errorf("%s: %+v, want %s of %d pods", name, got, c.effect, c.pods)
 		}

@@ -17,7 +17,7 @@ import (
 )
 
 // reviewed lists the releases whose source was read, directly or by comparison.
-var read = map[string]bool{
+var reviewed = map[string]bool{
 	"v1.29.4": true, "v1.29.6": true,
 	"v1.30.3": true, "v1.30.4": true, "v1.30.14": true,
 	"v1.31.0": true, "v1.31.4": true, "v1.31.14": true,
@@ -35,7 +35,7 @@ const Unconfirmed = "the rules for Kubernetes 1.38 come from the source of v1.38
 
 // IsConfirmed reports whether real runs have confirmed the rules that a version gets.
 func IsConfirmed(version string) bool {
-	group, _ := Find(version, "v1.38.0")
+	group, _ := FindGroup(version, "v1.38.0")
 	return group == 0
 }
 
@@ -43,14 +43,14 @@ func IsConfirmed(version string) bool {
 // reviewed. groupStarts lists the first release of every group but the oldest, in order. A release
 // candidate belongs to its release's group, and a non-version, such as a directory, to the last
 // group.
-func Find(version string, begins ...string) (group int, known bool) {
+func FindGroup(version string, groupStarts ...string) (group int, known bool) {
 	v := "v" + strings.TrimPrefix(version, "v")
 	if !semver.IsValid(v) {
-		return len(begins), false
+		return len(groupStarts), false
 	}
 	release, _, _ := strings.Cut(semver.Canonical(v), "-")
-	for group < len(begins) && semver.Compare(release, begins[group]) >= 0 {
+	for group < len(groupStarts) && semver.Compare(release, groupStarts[group]) >= 0 {
 		group++
 	}
-	return group, read[v]
+	return group, reviewed[v]
 }

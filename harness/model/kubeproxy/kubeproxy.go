@@ -31,7 +31,7 @@ type Endpoint struct {
 
 // SliceChange is a new version of one of the Service's EndpointSlices. A deleted slice has no
 // endpoints.
-type Change struct {
+type SliceChange struct {
 	At        time.Duration
 	Slice     string
 	Endpoints []Endpoint
@@ -48,14 +48,14 @@ type Rules struct {
 
 // ServiceHistory holds a Service's EndpointSlice changes and kube-proxy's log entries, each in
 // order of receipt.
-type Record struct {
-	Changes []Change
-	Said    []Saying
+type ServiceHistory struct {
+	Changes []SliceChange
+	Log     []LogEntry
 }
 
 // RoutablePods returns the Ready pods or, if there are none, the terminating pods that are still
 // serving. It ignores topology hints (CategorizeEndpoints, pkg/proxy/topology.go:74, v1.37.2).
-func Usable(all []Endpoint) []string {
+func RoutablePods(all []Endpoint) []string {
 	var ready, ending []string
 	for _, e := range all {
 		if e.Ready {
@@ -73,15 +73,15 @@ func Usable(all []Endpoint) []string {
 }
 
 // Rules returns every version of the rules that kube-proxy wrote, in order.
-func (r Record) Rules() ([]Rules, error) {
-	changes, err := r.told()
+func (r ServiceHistory) Rules() ([]Rules, error) {
+	changes, err := r.receivedChanges()
 	if err != nil {
 		return nil, err
 	}
 	slicesNow := map[string][]Endpoint{}
 	var out []Rules
 	next := 0
-	for _, w := range r.writings() {
+	for _, w := range r.successfulSyncs() {
 		for ; next < len(changes) && changes[next].At <= w.begin; next++ {
 			slicesNow[changes[next].Slice] = changes[next].Endpoints
 		}
@@ -89,7 +89,7 @@ func (r Record) Rules() ([]Rules, error) {
 		for _, endpoints := range slicesNow {
 			all = append(all, endpoints...)
 		}
-		if pods := Usable(all); len(out) == 0 || !slices.Equal(pods, out[len(out)-1].Pods) {
+		if pods := RoutablePods(all); len(out) == 0 || !slices.Equal(pods, out[len(out)-1].Pods) {
 			out = append(out, Rules{w.writes, w.done, pods})
 		}
 	}
@@ -101,22 +101,22 @@ func (r Record) Rules() ([]Rules, error) {
 
 // ruleSync is one call of syncProxyRules, which picks up pending endpoint changes when it starts
 // (pkg/proxy/iptables/proxier.go:653, v1.37.2).
-type writing struct{ begin, writes, done time.Duration }
+type ruleSync struct{ begin, writes, done time.Duration }
 
 // successfulSyncs returns the syncs that completed without an error.
-func (r Record) writings() []writing {
-	var out []writing
+func (r ServiceHistory) successfulSyncs() []ruleSync {
+	var out []ruleSync
 	var writes time.Duration
 	begun := false
-	for _, s := range r.Said {
-		switch s.What {
-		case Writes:
+	for _, s := range r.Log {
+		switch s.Kind {
+		case WriteStarted:
 			writes, begun = s.At, true
-		case Fails:
+		case SyncFailed:
 			begun = false
-		case Done:
+		case SyncDone:
 			if begun {
-				out = append(out, writing{s.At - s.Took, writes, s.At})
+				out = append(out, ruleSync{s.At - s.Took, writes, s.At})
 			}
 			begun = false
 		}
@@ -125,24 +125,24 @@ func (r Record) writings() []writing {
 }
 
 // maxWatchSkew bounds the difference between when kube-proxy and the recorder see the same change.
-const apart = time.Second
+const maxWatchSkew = time.Second
 
 // receivedChanges returns the changes with the times at which kube-proxy received them. The log
 // does not name the slice and also covers other Services, so entries are matched by time.
-func (r Record) told() ([]Change, error) {
+func (r ServiceHistory) receivedChanges() ([]SliceChange, error) {
 	out := slices.Clone(r.Changes)
 	for i := 0; i < len(out); i++ {
 		if out[i].Listed { // kube-proxy received it long ago
 			continue
 		}
 		end := i + 1
-		for end < len(out) && !out[end].Listed && out[end].At-out[end-1].At <= apart {
+		for end < len(out) && !out[end].Listed && out[end].At-out[end-1].At <= maxWatchSkew {
 			end++
 		}
 		burst := out[i:end]
-		heard := r.heard(burst[0].At-apart, burst[len(burst)-1].At+apart)
-		if !pair(burst, heard) {
-			return nil, fmt.Errorf("the recorder was told of %d changes from %s to %s, and %s of %d", len(burst), burst[0].At, burst[len(burst)-1].At, Component, len(heard))
+		notified := r.notificationTimes(burst[0].At-maxWatchSkew, burst[len(burst)-1].At+maxWatchSkew)
+		if !pair(burst, notified) {
+			return nil, fmt.Errorf("the recorder was told of %d changes from %s to %s, and %s of %d", len(burst), burst[0].At, burst[len(burst)-1].At, Component, len(notified))
 		}
 		i = end - 1
 	}
@@ -150,10 +150,10 @@ func (r Record) told() ([]Change, error) {
 }
 
 // notificationTimes returns when kube-proxy logged an EndpointSlice change within the interval.
-func (r Record) heard(from, to time.Duration) []time.Duration {
+func (r ServiceHistory) notificationTimes(from, to time.Duration) []time.Duration {
 	var out []time.Duration
-	for _, s := range r.Said {
-		if s.What == Told && s.At >= from && s.At <= to {
+	for _, s := range r.Log {
+		if s.Kind == SliceChanged && s.At >= from && s.At <= to {
 			out = append(out, s.At)
 		}
 	}
@@ -163,16 +163,16 @@ func (r Record) heard(from, to time.Duration) []time.Duration {
 
 // pair assigns each change one of the notification times, in order. If there are spare times, it
 // picks the nearest that leaves enough for the remaining changes.
-func pair(changes []Change, heard []time.Duration) bool {
-	if len(heard) < len(changes) {
+func pair(changes []SliceChange, notified []time.Duration) bool {
+	if len(notified) < len(changes) {
 		return false
 	}
 	j := 0
 	for i := range changes {
 		at := changes[i].At
-		for spare := len(heard) - (len(changes) - i); j < spare && (heard[j+1]-at).Abs() < (heard[j]-at).Abs(); j++ {
+		for spare := len(notified) - (len(changes) - i); j < spare && (notified[j+1]-at).Abs() < (notified[j]-at).Abs(); j++ {
 		}
-		changes[i].At = heard[j]
+		changes[i].At = notified[j]
 		j++
 	}
 	return true

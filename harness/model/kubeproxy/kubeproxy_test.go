@@ -28,7 +28,7 @@ func TestUsablePods(t *testing.T) {
 		"one in two slices is one":               {[]Endpoint{ready("a"), ready("a")}, "[a]"},
 		"a Ready one that ends is led to (publishNotReadyAddresses)": {[]Endpoint{{Pod: "a", Ready: true, Serving: true, Terminating: true}}, "[a]"},
 	} {
-		if got := fmt.Sprint(Usable(c.of)); got != c.want {
+		if got := fmt.Sprint(RoutablePods(c.of)); got != c.want {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
 		}
 	}
@@ -36,9 +36,9 @@ func TestUsablePods(t *testing.T) {
 
 // logEntries builds entries from strings of the form "kind ms". A sync lasts from "begins" to the
 // following "done".
-func said(t *testing.T, all ...string) []Saying {
+func logEntries(t *testing.T, all ...string) []LogEntry {
 	t.Helper()
-	var out []Saying
+	var out []LogEntry
 	var begun time.Duration
 	for _, text := range all {
 		word, at, _ := strings.Cut(text, " ")
@@ -46,7 +46,7 @@ func said(t *testing.T, all ...string) []Saying {
 		if err != nil {
 			t.Fatal(err)
 		}
-		switch s := (Saying{At: d, What: Word(word)}); word {
+		switch s := (LogEntry{At: d, Kind: LogKind(word)}); word {
 		case "begins":
 			begun = d
 		case "done":
@@ -59,58 +59,58 @@ func said(t *testing.T, all ...string) []Saying {
 	return out
 }
 
-func at(t time.Duration, endpoints ...Endpoint) Change {
-	return Change{At: t, Slice: "s", Endpoints: endpoints}
+func at(t time.Duration, endpoints ...Endpoint) SliceChange {
+	return SliceChange{At: t, Slice: "s", Endpoints: endpoints}
 }
 
-func TestRulesAreOfWhatWasKnownWhenTheirWritingBegan(t *testing.T) {
+func TestRulesReflectEndpointsAtSyncStart(t *testing.T) {
 	t.Parallel()
 	listed := at(0, ready("a"))
 	listed.Listed = true
 	other := at(5000*ms, ready("z"))
 	other.Slice = "other"
 	for name, c := range map[string]struct {
-		changes []Change
-		said    []Saying
+		changes []SliceChange
+		said    []LogEntry
 		want    string
 	}{
-		"what is listed was known before": {[]Change{listed}, said(t, "begins 10", "writes 20", "done 30"), "[20ms-30ms [a]]"},
+		"what is listed was known before": {[]SliceChange{listed}, logEntries(t, "begins 10", "writes 20", "done 30"), "[20ms-30ms [a]]"},
 		"a change while they are written waits for the next": {
-			[]Change{listed, at(1000*ms, ready("a"), ready("b")), at(1020*ms, ready("b"))},
-			said(t, "told 1001", "begins 1002", "told 1021", "writes 1030", "done 1050", "begins 2050", "writes 2060", "done 2070"),
+			[]SliceChange{listed, at(1000*ms, ready("a"), ready("b")), at(1020*ms, ready("b"))},
+			logEntries(t, "told 1001", "begins 1002", "told 1021", "writes 1030", "done 1050", "begins 2050", "writes 2060", "done 2070"),
 			"[1030ms-1050ms [a b]] [2060ms-2070ms [b]]",
 		},
 		"the recorder may be told a little later than kube-proxy": {
-			[]Change{listed, at(1010*ms, ready("a"), ready("b"))}, said(t, "told 1000", "begins 1001", "writes 1002", "done 1003"), "[1002ms-1003ms [a b]]",
+			[]SliceChange{listed, at(1010*ms, ready("a"), ready("b"))}, logEntries(t, "told 1000", "begins 1001", "writes 1002", "done 1003"), "[1002ms-1003ms [a b]]",
 		},
 		"or earlier": {
-			[]Change{listed, at(1000*ms, ready("b"))}, said(t, "begins 1001", "writes 1001", "done 1003", "told 1010", "begins 2003", "writes 2004", "done 2005"), "[1001ms-1003ms [a]] [2004ms-2005ms [b]]",
+			[]SliceChange{listed, at(1000*ms, ready("b"))}, logEntries(t, "begins 1001", "writes 1001", "done 1003", "told 1010", "begins 2003", "writes 2004", "done 2005"), "[1001ms-1003ms [a]] [2004ms-2005ms [b]]",
 		},
 		"what failed is not in force": {
-			[]Change{listed, at(1000*ms, ready("b"))}, said(t, "begins 10", "writes 11", "done 12", "told 1000", "begins 1001", "writes 1002", "fails 1003", "done 1004", "begins 2000", "writes 2001", "done 2002"),
+			[]SliceChange{listed, at(1000*ms, ready("b"))}, logEntries(t, "begins 10", "writes 11", "done 12", "told 1000", "begins 1001", "writes 1002", "fails 1003", "done 1004", "begins 2000", "writes 2001", "done 2002"),
 			"[11ms-12ms [a]] [2001ms-2002ms [b]]",
 		},
 		"the same rules are not new ones": {
-			[]Change{listed, at(1000*ms, ready("a"), unready("b"))}, said(t, "begins 10", "writes 11", "done 12", "told 1000", "begins 1001", "writes 1002", "done 1003"), "[11ms-12ms [a]]",
+			[]SliceChange{listed, at(1000*ms, ready("a"), unready("b"))}, logEntries(t, "begins 10", "writes 11", "done 12", "told 1000", "begins 1001", "writes 1002", "done 1003"), "[11ms-12ms [a]]",
 		},
 		"all slices count": {
-			[]Change{listed, other}, said(t, "told 5000", "begins 5001", "writes 5002", "done 5003"), "[5002ms-5003ms [a z]]",
+			[]SliceChange{listed, other}, logEntries(t, "told 5000", "begins 5001", "writes 5002", "done 5003"), "[5002ms-5003ms [a z]]",
 		},
 		"a slice that is deleted has nothing": {
-			[]Change{listed, at(1000 * ms)}, said(t, "told 1000", "begins 1001", "writes 1002", "done 1003"), "[1002ms-1003ms []]",
+			[]SliceChange{listed, at(1000 * ms)}, logEntries(t, "told 1000", "begins 1001", "writes 1002", "done 1003"), "[1002ms-1003ms []]",
 		},
 		"of more that it was told of, the nearest is meant": {
-			[]Change{listed, at(1000*ms, ready("b"))}, said(t, "told 300", "begins 301", "writes 302", "done 303", "told 999", "begins 1400", "writes 1401", "done 1402", "told 1500"),
+			[]SliceChange{listed, at(1000*ms, ready("b"))}, logEntries(t, "told 300", "begins 301", "writes 302", "done 303", "told 999", "begins 1400", "writes 1401", "done 1402", "told 1500"),
 			"[302ms-303ms [a]] [1401ms-1402ms [b]]",
 		},
 		"a change while a round begins to write is not in it, although it is told of before": {
-			[]Change{listed, at(1000*ms, ready("b"))}, said(t, "begins 990", "told 1001", "writes 1010", "done 1050", "begins 2050", "writes 2051", "done 2052"),
+			[]SliceChange{listed, at(1000*ms, ready("b"))}, logEntries(t, "begins 990", "told 1001", "writes 1010", "done 1050", "begins 2050", "writes 2051", "done 2052"),
 			"[1010ms-1050ms [a]] [2051ms-2052ms [b]]",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			rules, err := Record{c.changes, c.said}.Rules()
+			rules, err := ServiceHistory{c.changes, c.said}.Rules()
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -125,17 +125,17 @@ func TestRulesAreOfWhatWasKnownWhenTheirWritingBegan(t *testing.T) {
 	}
 }
 
-func TestWhatKubeProxyDidNotSayIsNotGuessed(t *testing.T) {
+func TestIncompleteLogIsAnError(t *testing.T) {
 	t.Parallel()
 	change := at(time.Second, ready("a"))
 	for name, c := range map[string]struct {
-		r    Record
+		r    ServiceHistory
 		want string
 	}{
-		"nothing at all":           {Record{Said: nil}, "did not say when it wrote"},
-		"nothing of the change":    {Record{[]Change{change}, said(t, "begins 10", "done 12")}, "1 changes from 1s to 1s, and kube-proxy of 0"},
-		"of one of two changes":    {Record{[]Change{change, change}, said(t, "told 1000", "begins 1001", "done 1002")}, "2 changes"},
-		"of one long after it was": {Record{[]Change{change}, said(t, "told 2001", "begins 2001", "done 2002")}, "1 changes"},
+		"nothing at all":           {ServiceHistory{Log: nil}, "did not say when it wrote"},
+		"nothing of the change":    {ServiceHistory{[]SliceChange{change}, logEntries(t, "begins 10", "done 12")}, "1 changes from 1s to 1s, and kube-proxy of 0"},
+		"of one of two changes":    {ServiceHistory{[]SliceChange{change, change}, logEntries(t, "told 1000", "begins 1001", "done 1002")}, "2 changes"},
+		"of one long after it was": {ServiceHistory{[]SliceChange{change}, logEntries(t, "told 2001", "begins 2001", "done 2002")}, "1 changes"},
 	} {
 		if _, err := c.r.Rules(); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: error %v, want one with %q", name, err, c.want)
@@ -143,7 +143,7 @@ func TestWhatKubeProxyDidNotSayIsNotGuessed(t *testing.T) {
 	}
 }
 
-func TestLinesOfTheLog(t *testing.T) {
+func TestParseLogLines(t *testing.T) {
 	t.Parallel()
 	november := time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 	for _, c := range []struct {
@@ -166,10 +166,10 @@ func TestLinesOfTheLog(t *testing.T) {
 		{``, november, ""},
 	} {
 		got := ""
-		if said, ok := Parse(c.line, c.base); ok {
-			got = c.base.Add(said.At).Format(time.RFC3339Nano) + " " + string(said.What)
-			if said.Took > 0 {
-				got += " " + said.Took.String()
+		if entry, ok := Parse(c.line, c.base); ok {
+			got = c.base.Add(entry.At).Format(time.RFC3339Nano) + " " + string(entry.Kind)
+			if entry.Took > 0 {
+				got += " " + entry.Took.String()
 			}
 		}
 		if got != c.want {

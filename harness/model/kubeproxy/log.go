@@ -9,58 +9,58 @@ import (
 const Verbosity = 4
 
 // LogEntry is a parsed line of kube-proxy's log.
-type Saying struct {
+type LogEntry struct {
 	At   time.Duration
-	What Word
+	Kind LogKind
 	// Took is the duration of the sync. Only SyncDone entries set it.
 	Took time.Duration
 }
 
 // LogKind is the type of a LogEntry.
-type Word string
+type LogKind string
 
 const (
 	// SliceChanged means that an EndpointSlice of any Service changed.
-	Told Word = "told"
+	SliceChanged LogKind = "told"
 	// WriteStarted means that kube-proxy is passing the rules to the kernel.
-	Writes Word = "writes"
+	WriteStarted LogKind = "writes"
 	// SyncFailed means that the write failed and will be retried.
-	Fails Word = "fails"
+	SyncFailed LogKind = "fails"
 	// SyncDone means that the sync ended, successfully or not.
-	Done Word = "done"
+	SyncDone LogKind = "done"
 )
 
 // logMessages maps log messages to their kinds. The comments give each message's verbosity
 // (pkg/proxy/config/config.go:125, 142 and 161, and pkg/proxy/iptables/proxier.go:1373, 660 and
 // 649, v1.37.2).
-var words = map[string]Word{
-	"Calling handler.OnEndpointSliceAdd":    Told,   // 4
-	"Calling handler.OnEndpointSliceUpdate": Told,   // 4
-	"Calling handler.OnEndpointsDelete":     Told,   // 4
-	"Reloading service iptables data":       Writes, // 2
-	"Sync failed":                           Fails,  // 0
-	"SyncProxyRules complete":               Done,   // 2
+var logMessages = map[string]LogKind{
+	"Calling handler.OnEndpointSliceAdd":    SliceChanged, // 4
+	"Calling handler.OnEndpointSliceUpdate": SliceChanged, // 4
+	"Calling handler.OnEndpointsDelete":     SliceChanged, // 4
+	"Reloading service iptables data":       WriteStarted, // 2
+	"Sync failed":                           SyncFailed,   // 0
+	"SyncProxyRules complete":               SyncDone,     // 2
 }
 
 // Parse parses a kube-proxy log line from a node whose clock is UTC. The entry's time is relative
 // to base, which must be within half a year because klog omits the year. ok is false for lines
 // unrelated to IPv4 rules.
-func Parse(line string, base time.Time) (said Saying, ok bool) {
+func Parse(line string, base time.Time) (entry LogEntry, ok bool) {
 	head, text, found := strings.Cut(line, `] "`)
 	if !found || strings.Contains(text, `ipFamily="IPv6"`) {
-		return Saying{}, false
+		return LogEntry{}, false
 	}
 	message, rest, _ := strings.Cut(text, `"`)
-	if said.What, ok = words[message]; !ok {
-		return Saying{}, false
+	if entry.Kind, ok = logMessages[message]; !ok {
+		return LogEntry{}, false
 	}
 	const layout = "0102 15:04:05.000000" // klog's header, after the letter of the severity
 	if len(head) < 1+len(layout) {
-		return Saying{}, false
+		return LogEntry{}, false
 	}
 	at, err := time.Parse(layout, head[1:1+len(layout)])
 	if err != nil {
-		return Saying{}, false
+		return LogEntry{}, false
 	}
 	at = at.AddDate(base.UTC().Year(), 0, 0)
 	switch half := 183 * 24 * time.Hour; {
@@ -69,11 +69,11 @@ func Parse(line string, base time.Time) (said Saying, ok bool) {
 	case base.Sub(at) > half:
 		at = at.AddDate(1, 0, 0)
 	}
-	said.At = at.Sub(base)
-	if said.What == Done {
+	entry.At = at.Sub(base)
+	if entry.Kind == SyncDone {
 		_, took, _ := strings.Cut(rest, `elapsed="`)
 		took, _, _ = strings.Cut(took, `"`)
-		said.Took, err = time.ParseDuration(took)
+		entry.Took, err = time.ParseDuration(took)
 	}
-	return said, err == nil
+	return entry, err == nil
 }

@@ -2,13 +2,13 @@ package rollouts
 
 // AnalysisPhase is the phase of the AnalysisRun that an update waits for: a step analysis or a
 // blue-green pre-promotion analysis. The analysis runs until a move sets its result.
-type Run string
+type AnalysisPhase string
 
 // The analysis phases. The empty string means that there is no AnalysisRun.
 const (
-	Running Run = "running"
-	Passed  Run = "passed"
-	Failed  Run = "failed"
+	Running AnalysisPhase = "running"
+	Passed  AnalysisPhase = "passed"
+	Failed  AnalysisPhase = "failed"
 )
 
 // Analysing reports whether the controller is waiting for an AnalysisRun.
@@ -16,14 +16,14 @@ func (m *Machine) Analysing() bool { return m.world.Run == Running }
 
 // endAnalysis sets the result of the running analysis, if any. An analysis that the controller
 // terminates before it fails counts as successful (analysis/analysis.go, assessRunStatus, v1.8.3).
-func (m *Machine) end(as Run) {
+func (m *Machine) endAnalysis(as AnalysisPhase) {
 	if m.Analysing() {
 		m.world.Run = as
 	}
 }
 
 // skipsAnalysis models the early return of reconcileAnalysisRuns. rollout/analysis.go:78 (v1.8.2)
-func (p *pass) skipsAnalysis(v View) bool {
+func (p *reconciler) skipsAnalysis(v View) bool {
 	if v.Aborted || v.Status.PromoteFull || v.Stable == nil || v.New == nil {
 		return true
 	}
@@ -34,7 +34,7 @@ func (p *pass) skipsAnalysis(v View) bool {
 }
 
 // analyseStep models reconcileStepBasedAnalysisRun. rollout/analysis.go:374 (v1.8.2)
-func (p *pass) analyseStep() {
+func (p *reconciler) analyseStep() {
 	steps, i := p.m.spec.Steps, p.start.Status.Index
 	switch w := &p.m.world; {
 	case i >= len(steps) || !steps[i].Analysis || p.skipsAnalysis(p.view()):
@@ -47,10 +47,10 @@ func (p *pass) analyseStep() {
 }
 
 // analysePreview models reconcilePrePromotionAnalysisRun. rollout/analysis.go:232 (v1.8.2)
-func (p *pass) analysePreview() {
+func (p *reconciler) analysePreview() {
 	v, w := p.view(), &p.m.world
 	if p.skipsAnalysis(v) {
-		p.m.end(Passed)
+		p.m.endAnalysis(Passed)
 		return
 	}
 	whole := v.saturated()
@@ -59,7 +59,7 @@ func (p *pass) analysePreview() {
 	}
 	switch s := v.Status; {
 	case s.Stable == v.New.Version, s.Active == "", s.Active == v.New.Version, !whole && (w.Run == "" || !p.rules.AnalysisOutlivesPods):
-		p.m.end(Passed)
+		p.m.endAnalysis(Passed)
 		if p.start.Run == Running {
 			p.rule = RulePreAnalysis
 		}
@@ -71,4 +71,4 @@ func (p *pass) analysePreview() {
 
 // analysed reports whether the pre-promotion analysis has passed or is not configured
 // (completedPrePromotionAnalysis). rollout/pause.go:130 (v1.8.2)
-func (p *pass) analysed() bool { return !p.m.spec.BlueGreen.Analysis || p.start.Run == Passed }
+func (p *reconciler) analysed() bool { return !p.m.spec.BlueGreen.Analysis || p.start.Run == Passed }

@@ -8,7 +8,7 @@ func (s Spec) basic() bool { return s.Routing == RoutingNone }
 // surgeAndUnavailable returns maxSurge (rounded up) and maxUnavailable (rounded down) in pods. Both
 // default to 25 %. If both are 0, one pod may be unavailable. utils/replicaset/replicaset.go:407
 // (v1.8.2)
-func (s Spec) fences() (surge, unavailable int) {
+func (s Spec) surgeAndUnavailable() (surge, unavailable int) {
 	surge, unavailable = (s.Replicas+3)/4, s.Replicas/4
 	if s.MaxSurge != nil {
 		surge = *s.MaxSurge
@@ -27,11 +27,11 @@ func (s Spec) fences() (surge, unavailable int) {
 // maxUnavailable. utils/replicaset/canary.go:94 (v1.8.2)
 func (r Rules) BasicCounts(v View) (canary, stable int) {
 	b := basicCounts{v: v}
-	b.surge, b.unavailable = v.Spec.fences()
+	b.surge, b.unavailable = v.Spec.surgeAndUnavailable()
 	_, weight := r.replicasOrWeight(v)
-	b.wantCanary, b.wantStable = ApproximateCounts(v.Spec.Replicas, weight, v.Spec.maxWeight(), b.surge)
+	b.desiredCanary, b.desiredStable = ApproximateCounts(v.Spec.Replicas, weight, v.Spec.maxWeight(), b.surge)
 	if !b.hasStable() {
-		b.wantCanary, b.wantStable = v.Spec.Replicas, 0
+		b.desiredCanary, b.desiredStable = v.Spec.Replicas, 0
 	}
 	b.scaleUp()
 	if sizeOf(v.Others...) > 0 {
@@ -42,10 +42,10 @@ func (r Rules) BasicCounts(v View) (canary, stable int) {
 }
 
 type basicCounts struct {
-	v                      View
-	surge, unavailable     int
-	wantCanary, wantStable int
-	canary, stable         int
+	v                            View
+	surge, unavailable           int
+	desiredCanary, desiredStable int
+	canary, stable               int
 }
 
 func (b *basicCounts) hasStable() bool {
@@ -62,12 +62,12 @@ func (b *basicCounts) scaleUp() {
 	if b.hasStable() {
 		b.stable = b.v.Stable.Size
 		spare -= b.stable
-		if more := min(spare, b.wantStable-b.stable); more > 0 {
+		if more := min(spare, b.desiredStable-b.stable); more > 0 {
 			b.stable += more
 			spare -= more
 		}
 	}
-	if more := min(spare, b.wantCanary-b.canary); b.v.New != nil && more > 0 {
+	if more := min(spare, b.desiredCanary-b.canary); b.v.New != nil && more > 0 {
 		b.canary += more
 	}
 }
@@ -75,17 +75,17 @@ func (b *basicCounts) scaleUp() {
 // scaleDown shrinks one ReplicaSet as far as maxUnavailable allows. Pods of the growing ReplicaSet
 // count only if they are available.
 func (b *basicCounts) scaleDown() {
-	least := b.v.Spec.Replicas - b.unavailable
-	growing := b.v.New == nil || b.wantCanary >= b.v.New.Size
-	spare := forScaleDown(b.v.New, !growing) + forScaleDown(b.v.Stable, growing) - least
+	minimum := b.v.Spec.Replicas - b.unavailable
+	growing := b.v.New == nil || b.desiredCanary >= b.v.New.Size
+	spare := forScaleDown(b.v.New, !growing) + forScaleDown(b.v.Stable, growing) - minimum
 	if spare <= 0 {
 		return
 	}
 	if !growing {
-		b.canary = drained(b.v.New, b.wantCanary, spare, b.canary)
+		b.canary = drained(b.v.New, b.desiredCanary, spare, b.canary)
 		b.canary, b.stable = b.within(b.v.New, b.v.Stable, b.canary, b.stable)
 	} else if b.hasStable() {
-		b.stable = drained(b.v.Stable, b.wantStable, spare, b.stable)
+		b.stable = drained(b.v.Stable, b.desiredStable, spare, b.stable)
 		b.stable, b.canary = b.within(b.v.Stable, b.v.New, b.stable, b.canary)
 	}
 }
@@ -110,8 +110,8 @@ func drained(rs *ReplicaSet, want, spare, now int) int {
 
 // within models adjustReplicaWithinLimits. utils/replicaset/canary.go:272 (v1.8.2)
 func (b *basicCounts) within(drain, other *ReplicaSet, drainCount, otherCount int) (int, int) {
-	most, least := b.v.Spec.Replicas+b.surge, b.v.Spec.Replicas-b.unavailable
-	over := max(0, otherCount+drainCount-most)
+	maximum, minimum := b.v.Spec.Replicas+b.surge, b.v.Spec.Replicas-b.unavailable
+	over := max(0, otherCount+drainCount-maximum)
 	available := 0
 	if drain != nil {
 		available += min(drain.Available, drainCount)
@@ -120,8 +120,8 @@ func (b *basicCounts) within(drain, other *ReplicaSet, drainCount, otherCount in
 		otherCount -= over
 		available += min(other.Available, otherCount)
 		lost := max(0, other.Available-otherCount)
-		otherCount += min(lost, max(0, least-available))
-		drainCount -= max(0, otherCount+drainCount-most)
+		otherCount += min(lost, max(0, minimum-available))
+		drainCount -= max(0, otherCount+drainCount-maximum)
 	}
 	return drainCount, otherCount
 }
@@ -129,23 +129,23 @@ func (b *basicCounts) within(drain, other *ReplicaSet, drainCount, otherCount in
 // ApproximateCounts returns the canary and stable sizes whose ratio is closest to weight. The total
 // is replicas, or one more if surge allows it. A tie goes to the first option, which has the larger
 // canary. utils/replicaset/canary.go:188 (v1.8.2)
-func ApproximateCounts(replicas, weight, most, surge int) (canary, stable int) {
+func ApproximateCounts(replicas, weight, maximum, surge int) (canary, stable int) {
 	if replicas == 0 {
 		return 0, 0
 	}
 	type option struct{ canary, total int }
 	var options []option
-	up, down := ShareOf(replicas, weight, most), replicas*weight/most
-	zero := weight == most || weight == 0 || replicas == 1 && surge == 0
+	up, down := ReplicasForWeight(replicas, weight, maximum), replicas*weight/maximum
+	zero := weight == maximum || weight == 0 || replicas == 1 && surge == 0
 	if up < replicas || zero {
 		options = append(options, option{up, replicas})
 	}
-	if !tied(weight, most, replicas) && (down != 0 || zero) {
+	if !tied(weight, maximum, replicas) && (down != 0 || zero) {
 		options = append(options, option{down, replicas})
 	}
 	if surge > 0 {
 		options = append(options, option{up, replicas + 1})
-		if !tied(weight, most, replicas+1) && (down != 0 || zero) {
+		if !tied(weight, maximum, replicas+1) && (down != 0 || zero) {
 			options = append(options, option{down, replicas + 1})
 		}
 	}
@@ -154,7 +154,7 @@ func ApproximateCounts(replicas, weight, most, surge int) (canary, stable int) {
 	}
 	best := options[0]
 	off := func(o option) float64 {
-		return math.Abs(float64(o.canary*most)/float64(o.total) - float64(weight))
+		return math.Abs(float64(o.canary*maximum)/float64(o.total) - float64(weight))
 	}
 	for _, o := range options[1:] {
 		if off(o) < off(best) {
@@ -165,8 +165,8 @@ func ApproximateCounts(replicas, weight, most, surge int) (canary, stable int) {
 }
 
 // tied reports whether rounding up and rounding down miss the weight by the same amount.
-func tied(weight, most, total int) bool {
-	_, rest := math.Modf(float64(total) * (float64(weight) / float64(most)))
+func tied(weight, maximum, total int) bool {
+	_, rest := math.Modf(float64(total) * (float64(weight) / float64(maximum)))
 	return rest == 0.5
 }
 

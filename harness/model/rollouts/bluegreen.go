@@ -7,7 +7,7 @@ import (
 
 // blueGreen models rolloutBlueGreen. It reconciles, in order, the preview Service, the ReplicaSet
 // sizes, the pause, the active Service and the status. rollout/bluegreen.go:18 (v1.8.2)
-func (p *pass) blueGreen() {
+func (p *reconciler) blueGreen() {
 	s := p.start.Status
 	changed := s.Current != "" && s.Current != p.start.Template
 	scaling := p.scaled()
@@ -34,7 +34,7 @@ func (p *pass) blueGreen() {
 }
 
 // selects points a Service at version (switchServiceSelector). rollout/service.go:59 (v1.8.2)
-func (p *pass) selects(svc *Service, name, version string) {
+func (p *reconciler) selects(svc *Service, name, version string) {
 	if svc.Managed && svc.Selector == version {
 		return
 	}
@@ -44,7 +44,7 @@ func (p *pass) selects(svc *Service, name, version string) {
 
 // scaleBlueGreen models reconcileBlueGreenReplicaSets. Unlike the canary strategy, it continues
 // after it has scaled one ReplicaSet. rollout/bluegreen.go:82 (v1.8.2)
-func (p *pass) scaleBlueGreen() {
+func (p *reconciler) scaleBlueGreen() {
 	p.removeDeadlines()
 	v := p.view()
 	if v.Stable != nil {
@@ -81,7 +81,7 @@ func (v View) previewSize() int {
 
 // selected reports whether the status or a Service refers to version (isReplicaSetReferenced).
 // rollout/replicaset.go:321 (v1.8.2)
-func (p *pass) selected(version string) bool {
+func (p *reconciler) selected(version string) bool {
 	s, w := p.start.Status, p.m.world
 	return slices.Contains([]string{s.Stable, s.Current, s.Active, s.Preview, w.ActiveService.Selector, w.PreviewService.Selector}, version)
 }
@@ -90,7 +90,7 @@ func (p *pass) selected(version string) bool {
 // The reconcile that sets the deadline keeps the size. Later ones set it to spec.replicas until the
 // deadline. rollout/replicaset.go:282 (v1.8.2), called with spec.replicas at
 // rollout/bluegreen.go:234
-func (p *pass) delayedSize(rs *ReplicaSet) int {
+func (p *reconciler) delayedSize(rs *ReplicaSet) int {
 	switch {
 	case rs.Deadline == nil:
 		at := p.m.world.Now + p.m.spec.scaleDownDelay()
@@ -105,7 +105,7 @@ func (p *pass) delayedSize(rs *ReplicaSet) int {
 // fastTracked reports whether an update may skip its pause. Before v1.10, any ReplicaSet with a
 // scale-down deadline at the start of the reconcile may, even if it was aborted or is newer than
 // the stable one. rollout/bluegreen.go:113 (v1.8.2)
-func (p *pass) fastTracked(v View) bool {
+func (p *reconciler) fastTracked(v View) bool {
 	active := p.m.world.ActiveService.Selector
 	fast := v.New.Deadline != nil
 	if p.rules.FastRollback {
@@ -115,7 +115,7 @@ func (p *pass) fastTracked(v View) bool {
 }
 
 // fastRollback models isFastRollback. rollout/sync.go:955 (v1.10.1)
-func (p *pass) fastRollback(v View) bool {
+func (p *reconciler) fastRollback(v View) bool {
 	if v.New == nil || v.Stable == nil {
 		return false
 	}
@@ -141,7 +141,7 @@ func (v View) saturated() bool {
 }
 
 // pauseBlueGreen models reconcileBlueGreenPause. rollout/bluegreen.go:133 (v1.8.2)
-func (p *pass) pauseBlueGreen() {
+func (p *reconciler) pauseBlueGreen() {
 	v := p.view()
 	s := v.Status
 	switch {
@@ -158,7 +158,7 @@ func (p *pass) pauseBlueGreen() {
 
 // pauseOver models CompletedBlueGreenPause. With autoPromotionSeconds, a pause that the user ends
 // starts again. rollout/pause.go:145 (v1.8.2)
-func (p *pass) pauseOver(v View) bool {
+func (p *reconciler) pauseOver(v View) bool {
 	s, b := v.Status, v.Spec.BlueGreen
 	switch {
 	case p.addPause:
@@ -173,7 +173,7 @@ func (p *pass) pauseOver(v View) bool {
 
 // switchActive models reconcileActiveService. The selector changes only when all spec.replicas pods
 // are available, even after an abort. rollout/service.go:104 (v1.8.2)
-func (p *pass) switchActive() {
+func (p *reconciler) switchActive() {
 	v, svc := p.view(), &p.m.world.ActiveService
 	p.rule = RuleActive
 	if !v.ready() || !v.saturated() {
@@ -190,7 +190,7 @@ func (p *pass) switchActive() {
 }
 
 // syncBlueGreen models syncRolloutStatusBlueGreen. rollout/bluegreen.go:259 (v1.8.2)
-func (p *pass) syncBlueGreen(changed bool) {
+func (p *reconciler) syncBlueGreen(changed bool) {
 	s, v := &p.newStatus, p.view()
 	s.Current = p.start.Template
 	if changed { // upstream resets the checkpoint here, but recomputes it below
@@ -212,7 +212,7 @@ func (p *pass) syncBlueGreen(changed bool) {
 
 // blueGreenReason returns the reason to promote, or "" if it is too early (shouldFullPromote).
 // rollout/sync.go:962 (v1.8.2)
-func (p *pass) blueGreenReason(v View) string {
+func (p *reconciler) blueGreenReason(v View) string {
 	s := p.newStatus
 	switch {
 	case v.Stable == nil, s.Active == "":
@@ -233,7 +233,7 @@ func (p *pass) blueGreenReason(v View) string {
 
 // checkPoint models calculateScaleUpPreviewCheckPoint. It reads the old status, so a checkpoint
 // from the previous update survives a template change. rollout/bluegreen.go:322 (v1.8.2)
-func (p *pass) checkPoint(v View) bool {
+func (p *reconciler) checkPoint(v View) bool {
 	preview := v.Spec.BlueGreen.PreviewReplicas
 	switch {
 	case preview == nil:

@@ -50,15 +50,15 @@ func PromoteFull(_ Spec, s Status) Status {
 	return s
 }
 
-var commands = map[Act]Command{
+var commands = map[MoveKind]Command{
 	ActAbort: Abort, ActRetry: Retry, ActPromote: Promote, ActSkipStep: SkipStep, ActSkipAll: SkipAllSteps, ActPromoteFull: PromoteFull,
 }
 
 // command patches the status. A watch sees the patch before the controller reacts and possibly
 // reverts it.
-func (m *Machine) command(act Act) {
+func (m *Machine) command(act MoveKind) {
 	m.world.Status = commands[act](*m.spec, m.world.Status)
-	m.written(string(act))
+	m.recordExternalWrite(string(act))
 	m.wake("%s", act)
 }
 

@@ -28,7 +28,7 @@ type Counts struct {
 
 // checkPaused models checkPausedConditions, which starts every reconcile. A pause stops the
 // progress deadline timer; a resume or retry restarts it. rollout/sync.go:487 (v1.8.2)
-func (p *pass) checkPaused() {
+func (p *reconciler) checkPaused() {
 	s := p.start.Status
 	reason := s.Progress.Reason
 	switch aborted := reason == ReasonAborted; {
@@ -49,7 +49,7 @@ func (p *pass) checkPaused() {
 
 // conditions marks the update as healthy, progressing or timed out (calculateRolloutConditions).
 // rollout/sync.go:588 (v1.8.2)
-func (p *pass) conditions(s *Status, was Status) {
+func (p *reconciler) conditions(s *Status, was Status) {
 	v := p.view()
 	s.Counts = p.counted()
 	became := was.Healthy
@@ -85,7 +85,7 @@ func (p *pass) conditions(s *Status, was Status) {
 
 // deadlineAbort aborts a timed-out update if progressDeadlineAbort is set. Since v1.10 it skips
 // completed updates. rollout/sync.go:687 (v1.8.2), :589 (v1.10.1)
-func (p *pass) deadlineAbort(s *Status, v View) {
+func (p *reconciler) deadlineAbort(s *Status, v View) {
 	if !p.m.spec.ProgressDeadlineAbort || p.rules.DeadlineSparesCompleted && s.Stable == s.Current {
 		return
 	}
@@ -98,7 +98,7 @@ func (p *pass) deadlineAbort(s *Status, v View) {
 }
 
 // counted returns the pod counts at the start of this reconcile.
-func (p *pass) counted() Counts {
+func (p *reconciler) counted() Counts {
 	var c Counts
 	for _, rs := range p.start.Sets {
 		c.Replicas += rs.Created
@@ -111,7 +111,7 @@ func (p *pass) counted() Counts {
 }
 
 // healthy models RolloutHealthy. utils/conditions/conditions.go:286 (v1.8.2)
-func (p *pass) healthy(s *Status) bool {
+func (p *reconciler) healthy(s *Status) bool {
 	n := p.m.spec.Replicas
 	return s.Counts == Counts{n, n, n} && s.Stable != "" && s.Stable == s.Current && s.Index == len(p.m.spec.Steps)
 }
@@ -127,13 +127,13 @@ func progresses(was, s Status) bool {
 
 // indefinite reports whether the current step is exempt from the progress deadline
 // (isIndefiniteStep). rollout/sync.go:563 (v1.8.2)
-func (p *pass) indefinite(v View) bool {
+func (p *reconciler) indefinite(v View) bool {
 	step := v.step()
 	return step != nil && (step.Pause != nil || step.Analysis) || v.Status.Paused
 }
 
 // scalingDown models isWaitingForReplicaSetScaleDown. rollout/sync.go:575 (v1.8.2)
-func (p *pass) scalingDown(v View) bool {
+func (p *reconciler) scalingDown(v View) bool {
 	for _, rs := range v.Others {
 		if rs.Deadline != nil {
 			return true
@@ -143,7 +143,7 @@ func (p *pass) scalingDown(v View) bool {
 }
 
 // timedOut models RolloutTimedOut. utils/conditions/conditions.go:341 (v1.8.2)
-func (p *pass) timedOut(s Status) bool {
+func (p *reconciler) timedOut(s Status) bool {
 	switch s.Progress.Reason {
 	case "", ReasonAborted, ReasonPaused:
 		return false
@@ -155,7 +155,7 @@ func (p *pass) timedOut(s Status) bool {
 
 // NextTimeout returns the seconds until the progress deadline expires, or false if none is pending.
 func (m *Machine) NextTimeout() (seconds int, ok bool) {
-	p := &pass{m: m, rules: m.rules, start: m.World()}
+	p := &reconciler{m: m, rules: m.rules, start: m.World()}
 	s, v := m.Status(), p.view()
 	switch s.Progress.Reason {
 	case "", ReasonAborted, ReasonPaused, ReasonTimedOut, ReasonAvailable:

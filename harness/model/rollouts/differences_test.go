@@ -7,11 +7,11 @@ import (
 
 // Every field of Rules names its source rule, and applying all differences to one Rules value gives
 // the other.
-func TestEveryBehaviourSaysWhereItIsWritten(t *testing.T) {
+func TestEveryBehaviourHasASource(t *testing.T) {
 	fields := reflect.TypeFor[Rules]()
 	for i := range fields.NumField() {
 		f := fields.Field(i)
-		if _, known := places[Rule(f.Tag.Get("rule"))]; !known && f.Name != "Group" {
+		if _, known := ruleSources[Rule(f.Tag.Get("rule"))]; !known && f.Name != "Group" {
 			t.Errorf("%s has no rule that there is", f.Name)
 		}
 	}

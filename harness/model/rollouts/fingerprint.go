@@ -10,16 +10,16 @@ import (
 // relative to now, and omits empty ReplicaSets that nothing can return to. The guarantee holds in
 // steady state, as long as no move deploys an old version by name. The more callback adds the
 // caller's own state for each version.
-func (m *Machine) AppendForm(b []byte, more func(version string) int) []byte {
+func (m *Machine) AppendFingerprint(b []byte, more func(version string) int) []byte {
 	w, s := &m.world, m.world.Status
-	f := form{bytes: b, names: make([]string, 0, 8)}
+	f := fingerprint{bytes: b, names: make([]string, 0, 8)}
 	f.text(string(m.rules.Group))
 	f.text(m.steps)
 	f.number(m.spec.Replicas, m.spec.WindowRevisions)
 	undo, _ := UndoTarget(w.Sets, 0)
 	ranks, gone, delayed := make([]int, 0, 8), 0, false
 	for _, rs := range w.Sets {
-		if rs.Size == 0 && rs.Version != undo && !m.named(rs.Version) {
+		if rs.Size == 0 && rs.Version != undo && !m.isReferenced(rs.Version) {
 			gone, delayed = gone+1, delayed || rs.Deadline != nil
 			continue
 		}
@@ -41,7 +41,7 @@ func (m *Machine) AppendForm(b []byte, more func(version string) int) []byte {
 		f.until(rs.Desired, 0)
 	}
 	if n := len(w.Sets); n > 0 {
-		f.number(min(w.Now-w.Sets[n-1].BornAt, Apart))
+		f.number(min(w.Now-w.Sets[n-1].BornAt, CreationGapSeconds))
 	}
 	f.version(w.Template, s.Stable, s.Current, s.Weights.CanaryVersion, s.Weights.StableVersion, s.Active, s.Preview,
 		w.CanaryService.Selector, w.StableService.Selector, w.Subsets.Canary, w.Subsets.Stable, w.ActiveService.Selector, w.PreviewService.Selector)
@@ -54,7 +54,7 @@ func (m *Machine) AppendForm(b []byte, more func(version string) int) []byte {
 }
 
 // isReferenced reports whether the template, the status, a Service or a subset refers to version.
-func (m *Machine) named(version string) bool {
+func (m *Machine) isReferenced(version string) bool {
 	w, s := &m.world, &m.world.Status
 	for _, name := range [...]string{
 		w.Template, s.Stable, s.Current, s.Weights.CanaryVersion, s.Weights.StableVersion, s.Active, s.Preview,
@@ -100,30 +100,30 @@ func (m *Machine) stalledFor() int {
 }
 
 // fingerprint encodes a Machine's state field by field.
-type form struct {
+type fingerprint struct {
 	bytes []byte
 	// names lists the included versions, oldest first.
 	names []string
 }
 
-func (f *form) number(ns ...int) {
+func (f *fingerprint) number(ns ...int) {
 	for _, n := range ns {
 		f.bytes = binary.AppendVarint(f.bytes, int64(n))
 	}
 }
 
-func (f *form) text(s string) {
+func (f *fingerprint) text(s string) {
 	f.number(len(s))
 	f.bytes = append(f.bytes, s...)
 }
 
-func (f *form) version(names ...string) {
+func (f *fingerprint) version(names ...string) {
 	for _, name := range names {
 		f.number(slices.Index(f.names, name))
 	}
 }
 
-func (f *form) flags(all ...bool) {
+func (f *fingerprint) flags(all ...bool) {
 	bits := 0
 	for _, set := range all {
 		bits <<= 1
@@ -135,7 +135,7 @@ func (f *form) flags(all ...bool) {
 }
 
 // until encodes the time from now to at: 0 if it has passed, and -1 if at is nil.
-func (f *form) until(at *int, now int) {
+func (f *fingerprint) until(at *int, now int) {
 	if at == nil {
 		f.number(-1)
 		return

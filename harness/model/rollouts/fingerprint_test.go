@@ -15,8 +15,8 @@ func drawCommon(t *rapid.T) func(*Machine) {
 	pods, seconds := rapid.IntRange(0, 5).Draw(t, "pods"), rapid.IntRange(1, 700).Draw(t, "seconds")
 	moves := map[string]func(*Machine){
 		"update": func(m *Machine) {
-			if sets := m.Sets(); sets[len(sets)-1].BornAt+Apart > m.World().Now {
-				m.Elapse(Apart)
+			if sets := m.Sets(); sets[len(sets)-1].BornAt+CreationGapSeconds > m.World().Now {
+				m.Elapse(CreationGapSeconds)
 				m.Settle(settleMax)
 			}
 			m.Deploy(fmt.Sprint("v", len(m.Sets())+1))
@@ -58,14 +58,14 @@ func drawRollout(t *rapid.T) *Machine {
 
 // State that the fingerprint omits must not affect behaviour. When two machines reach the same
 // fingerprint, the test applies the same moves to both.
-func TestEqualFormsGoOnAlike(t *testing.T) {
+func TestEqualFingerprintsBehaveAlike(t *testing.T) {
 	met, courses := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		courses++
 		m, known := drawRollout(t), map[string]*Machine{}
 		for range rapid.IntRange(1, 40).Draw(t, "moves") {
 			drawCommon(t)(m)
-			form := string(m.AppendForm(nil, unknown))
+			form := string(m.AppendFingerprint(nil, unknown))
 			if known[form] == nil {
 				known[form] = m.Clone()
 				continue
@@ -76,7 +76,7 @@ func TestEqualFormsGoOnAlike(t *testing.T) {
 				move := drawCommon(t)
 				move(one)
 				move(other)
-				if !bytes.Equal(one.AppendForm(nil, unknown), other.AppendForm(nil, unknown)) {
+				if !bytes.Equal(one.AppendFingerprint(nil, unknown), other.AppendFingerprint(nil, unknown)) {
 					t.Fatalf("one went to\n%+v\nand the other to\n%+v", one.World(), other.World())
 				}
 			}
@@ -88,7 +88,7 @@ func TestEqualFormsGoOnAlike(t *testing.T) {
 }
 
 // Watching a machine does not change its behaviour, and the watcher sees the final state.
-func TestWhoWatchesChangesNothing(t *testing.T) {
+func TestWatchDoesNotChangeBehaviour(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := drawRollout(t)
 		watched, last := m.Clone(), World{}
@@ -104,4 +104,4 @@ func TestWhoWatchesChangesNothing(t *testing.T) {
 	})
 }
 
-func forms(m *Machine) []byte { return m.AppendForm(nil, unknown) }
+func forms(m *Machine) []byte { return m.AppendFingerprint(nil, unknown) }

@@ -28,20 +28,20 @@ type World struct {
 
 // State is a World without its ReplicaSets. It must stay comparable with ==.
 type State struct {
-	Now            int     `json:"now"` // seconds
-	Template       string  `json:"template"`
-	Status         Status  `json:"status"`
-	Phase          string  `json:"phase,omitempty"`  // status.phase; a failed reconcile does not update it
-	Weight         int     `json:"weight,omitempty"` // canary weight of the VirtualService
-	Second         int     `json:"second,omitempty"` // canary weight of the second VirtualService
-	Header         bool    `json:"header,omitempty"` // whether the managed header route exists
-	CanaryService  Service `json:"canaryService,omitzero"`
-	StableService  Service `json:"stableService,omitzero"`
-	Subsets        Subsets `json:"subsets,omitzero"`
-	ActiveService  Service `json:"activeService,omitzero"`
-	PreviewService Service `json:"previewService,omitzero"`
-	Run            Run     `json:"-"`
-	Stale          int     `json:"-"` // pods that are older than spec.restartAt
+	Now            int           `json:"now"` // seconds
+	Template       string        `json:"template"`
+	Status         Status        `json:"status"`
+	Phase          string        `json:"phase,omitempty"`  // status.phase; a failed reconcile does not update it
+	Weight         int           `json:"weight,omitempty"` // canary weight of the VirtualService
+	Second         int           `json:"second,omitempty"` // canary weight of the second VirtualService
+	Header         bool          `json:"header,omitempty"` // whether the managed header route exists
+	CanaryService  Service       `json:"canaryService,omitzero"`
+	StableService  Service       `json:"stableService,omitzero"`
+	Subsets        Subsets       `json:"subsets,omitzero"`
+	ActiveService  Service       `json:"activeService,omitzero"`
+	PreviewService Service       `json:"previewService,omitzero"`
+	Run            AnalysisPhase `json:"-"`
+	Stale          int           `json:"-"` // pods that are older than spec.restartAt
 }
 
 // Machine simulates one Rollout and its controller. Reconcile and Settle run the controller; the
@@ -56,12 +56,12 @@ type Machine struct {
 	// steps is the hash of spec.Steps.
 	steps string
 	// instantReadiness is set by EnableInstantReadiness.
-	prompt bool
+	instantReadiness bool
 	// controllerDown is true while no controller runs.
-	away bool
+	controllerDown bool
 	// watcher is the Watch callback, or nil while a trace is kept.
-	look func(*World)
-	by   decided
+	watcher func(*World)
+	by      decisionSource
 	// before, start and others are scratch buffers for a reconcile's copies of the ReplicaSets.
 	before, start, others []ReplicaSet
 }
@@ -72,7 +72,7 @@ func NewMachine(rules Rules, spec Spec) *Machine {
 		spec.Routing = RoutingServices
 	}
 	m := &Machine{rules: rules}
-	m.specify(spec)
+	m.setSpec(spec)
 	m.world.Phase = m.phase()
 	m.ResetTrace()
 	return m
@@ -93,7 +93,7 @@ func Resume(rules Rules, spec Spec, found World) *Machine {
 
 // EnableInstantReadiness makes new pods available before the next reconcile. It models an
 // application that starts faster than the controller reacts.
-func (m *Machine) Prompt() { m.prompt = true }
+func (m *Machine) EnableInstantReadiness() { m.instantReadiness = true }
 
 // Clone returns an independent copy.
 func (m *Machine) Clone() *Machine {
@@ -110,7 +110,7 @@ func (m *Machine) Clone() *Machine {
 // Watch calls look with every later state that traffic can encounter, including those between the
 // Service, subset and weight writes of one reconcile. It turns tracing off.
 func (m *Machine) Watch(look func(*World)) {
-	m.look, m.trace = look, nil
+	m.watcher, m.trace = look, nil
 	m.before, m.start, m.others = nil, nil, nil
 }
 
@@ -125,7 +125,7 @@ func (m *Machine) DecidedBy() []Rule {
 }
 
 // decisionSource records which rules a reconcile followed.
-type decided struct {
+type decisionSource struct {
 	branch string
 	rule   Rule
 	held   string
@@ -134,7 +134,7 @@ type decided struct {
 // heldBy maps the values of Row.BlockedBy to their rules.
 var heldBy = map[string]Rule{"G": RuleStableGuard, "I": RuleSubsetGuard}
 
-func (m *Machine) specify(spec Spec) { m.spec, m.steps = &spec, "steps "+spec.StepsString() }
+func (m *Machine) setSpec(spec Spec) { m.spec, m.steps = &spec, "steps "+spec.StepsString() }
 
 // World returns a copy of the present state.
 func (m *Machine) World() World {
@@ -187,10 +187,10 @@ func (m *Machine) Deploy(version string) {
 }
 
 // SetSteps edits the steps of the Rollout.
-func (m *Machine) SetSteps(steps []Step) {
+func (m *Machine) SetSteps(steps []CanaryStep) {
 	spec := *m.spec
 	spec.Steps = steps
-	m.specify(spec)
+	m.setSpec(spec)
 	m.wake("edit steps")
 }
 
@@ -205,14 +205,14 @@ func (m *Machine) SetReplicas(replicas int) {
 // EditWeight simulates another client changing the canary weight of the first VirtualService.
 func (m *Machine) EditWeight(weight int) {
 	m.world.Weight = weight
-	m.written(fmt.Sprintf("edit weight to %d", weight))
+	m.recordExternalWrite(fmt.Sprintf("edit weight to %d", weight))
 	m.wake("edited")
 }
 
 // recordExternalWrite adds a trace row for another client's write, as a watch sees it before the
 // controller reacts.
-func (m *Machine) written(move string) {
-	if m.look != nil {
+func (m *Machine) recordExternalWrite(move string) {
+	if m.watcher != nil {
 		return
 	}
 	row := m.row()
@@ -246,38 +246,38 @@ func (m *Machine) Elapse(seconds int) {
 
 // wake records the move that triggers the next reconcile.
 func (m *Machine) wake(format string, args ...any) {
-	if m.look == nil {
+	if m.watcher == nil {
 		m.woken = fmt.Sprintf(format, args...)
 	}
 }
 
 // Reconcile runs the controller once and reports whether anything changed. The ReplicaSet
 // controller and the informers then catch up immediately.
-func (m *Machine) Pass() bool {
-	if m.away {
-		m.written(m.woken)
+func (m *Machine) Reconcile() bool {
+	if m.controllerDown {
+		m.recordExternalWrite(m.woken)
 		m.woken = ""
 		return false
 	}
 	m.before = append(m.before[:0], m.world.Sets...)
 	before := World{Sets: m.before, State: m.world.State}
-	p := &pass{m: m, rules: m.rules, start: before}
-	p.watched()
+	p := &reconciler{m: m, rules: m.rules, start: before}
+	p.notifyWatcher()
 	p.reconcile()
-	p.watched()
-	m.catchUp()
-	p.watched()
+	p.notifyWatcher()
+	m.syncPods()
+	p.notifyWatcher()
 	changed := before.State != m.world.State || !slices.EqualFunc(before.Sets, m.world.Sets, ReplicaSet.same)
 	if p.err == "" {
 		m.world.Phase = m.phase()
 	}
-	if m.look == nil {
+	if m.watcher == nil {
 		m.record(p, before)
 	}
 	if m.spec.PingPong && before.Status.Stable != m.world.Status.Stable {
-		m.world.ChangeRoles()
-		m.written("roles change")
-		if m.look == nil {
+		m.world.SwapPingPong()
+		m.recordExternalWrite("roles change")
+		if m.watcher == nil {
 			m.trace.Rows[len(m.trace.Rows)-1].WeightFirst = true // the swap is a single write
 		}
 	}
@@ -285,7 +285,7 @@ func (m *Machine) Pass() bool {
 }
 
 // SwapPingPong swaps the roles and weights of the ping and pong Services, as a promotion does.
-func (s *State) ChangeRoles() {
+func (s *State) SwapPingPong() {
 	s.CanaryService, s.StableService, s.Weight = s.StableService, s.CanaryService, 100-s.Weight
 }
 
@@ -293,7 +293,7 @@ func (s *State) ChangeRoles() {
 // A result of max means that the Rollout may not have settled.
 func (m *Machine) Settle(max int) int {
 	for n := 1; n <= max; n++ {
-		if !m.Pass() {
+		if !m.Reconcile() {
 			return n
 		}
 	}
@@ -302,18 +302,18 @@ func (m *Machine) Settle(max int) int {
 
 // syncPods models the ReplicaSet controller. It creates missing pods as unavailable and deletes
 // surplus pods, unavailable ones first.
-func (m *Machine) catchUp() {
+func (m *Machine) syncPods() {
 	for i := range m.world.Sets {
 		rs := &m.world.Sets[i]
 		rs.Created = rs.Size
 		rs.Available = min(rs.Available, rs.Size)
-		if m.prompt {
+		if m.instantReadiness {
 			rs.Available = rs.Size
 		}
 	}
 }
 
-func (m *Machine) record(p *pass, before World) {
+func (m *Machine) record(p *reconciler, before World) {
 	row := m.row()
 	row.Move, m.woken = m.woken, ""
 	if row.Move == "" {
@@ -321,12 +321,12 @@ func (m *Machine) record(p *pass, before World) {
 	}
 	row.Pass = len(m.trace.Rows) + 1
 	row.SizeAtWeight = byVersion(before.Sets, ReplicaSet.size, m.trace.Final().Size)
-	row.Branch, row.Want = p.decision.Branch, p.decision.Want
+	row.Branch, row.DesiredWeight = p.decision.Branch, p.decision.DesiredWeight
 	row.Basis = p.rules.Basis(cmp.Or(p.rule, ruleOf(p.decision.Branch)))
-	row.Held, row.Events, row.Err = p.held, p.events, p.err
+	row.BlockedBy, row.Events, row.Err = p.held, p.events, p.err
 	row.WeightFirst = p.weightFirst
 	if held := heldBy[p.held]; held != "" {
-		row.HeldBasis = p.rules.Basis(held)
+		row.BlockedBasis = p.rules.Basis(held)
 	}
 	m.trace.Rows = append(m.trace.Rows, row)
 }
@@ -338,7 +338,7 @@ func (m *Machine) row() Row {
 	}
 	sizes := byVersion(w.Sets, ReplicaSet.size, last.Size)
 	return Row{
-		At: w.Now, Replicas: m.spec.Replicas, Weight: w.Weight, Noted: w.Status.Weights.Canary, Second: w.Second, Header: w.Header,
+		At: w.Now, Replicas: m.spec.Replicas, Weight: w.Weight, StatusWeight: w.Status.Weights.Canary, SecondWeight: w.Second, Header: w.Header,
 		Size: sizes, SizeAtWeight: sizes, Available: byVersion(w.Sets, ReplicaSet.available, last.Available),
 		Index: w.Status.Index, Stable: w.Status.Stable, Current: w.Status.Current,
 		Abort: w.Status.Abort, Paused: w.Status.Paused, Analysing: m.Analysing(), Restarting: w.Stale > 0,

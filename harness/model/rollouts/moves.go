@@ -7,39 +7,39 @@ import (
 )
 
 // MoveKind is a kind of user action on a Rollout, or of change to its pods.
-type Act string
+type MoveKind string
 
 // The kinds of move.
 const (
-	ActNone        Act = ""       // do nothing and observe the controller
-	ActDeploy      Act = "deploy" // apply the template of Version
-	ActReady       Act = "ready"  // allow Count pods of Version to be ready, including later ones
-	ActPromote     Act = "promote"
-	ActPromoteFull Act = "promote --full"
-	ActSkipStep    Act = "promote --skip-current-step"
-	ActSkipAll     Act = "promote --skip-all-steps"
-	ActAbort       Act = "abort"
-	ActRetry       Act = "retry"
-	ActElapse      Act = "elapse"          // advance the clock by Count seconds
-	ActSteps       Act = "edit steps"      // apply Steps
-	ActReplicas    Act = "scale"           // set spec.replicas to Count
-	ActWeight      Act = "edit weight"     // another client sets the VirtualService's canary weight to Count
-	ActPass        Act = "analysis passes" // the running analysis succeeds
-	ActFail        Act = "analysis fails"  // the running analysis fails
-	ActRestart     Act = "restart pods"    // set spec.restartAt; replacement pods start unready
-	ActUnpin       Act = "unpin stable"    // remove the hash from the stable or active Service's selector
-	ActEdit        Act = "edit"            // apply Spec
-	ActStop        Act = "stop controller" // shut down gracefully
-	ActKill        Act = "kill controller" // terminate immediately
-	ActController  Act = "controller"      // replace the controller with Version; "" restarts the same one
+	ActNone        MoveKind = ""       // do nothing and observe the controller
+	ActDeploy      MoveKind = "deploy" // apply the template of Version
+	ActReady       MoveKind = "ready"  // allow Count pods of Version to be ready, including later ones
+	ActPromote     MoveKind = "promote"
+	ActPromoteFull MoveKind = "promote --full"
+	ActSkipStep    MoveKind = "promote --skip-current-step"
+	ActSkipAll     MoveKind = "promote --skip-all-steps"
+	ActAbort       MoveKind = "abort"
+	ActRetry       MoveKind = "retry"
+	ActElapse      MoveKind = "elapse"          // advance the clock by Count seconds
+	ActSteps       MoveKind = "edit steps"      // apply Steps
+	ActReplicas    MoveKind = "scale"           // set spec.replicas to Count
+	ActWeight      MoveKind = "edit weight"     // another client sets the VirtualService's canary weight to Count
+	ActPass        MoveKind = "analysis passes" // the running analysis succeeds
+	ActFail        MoveKind = "analysis fails"  // the running analysis fails
+	ActRestart     MoveKind = "restart pods"    // set spec.restartAt; replacement pods start unready
+	ActUnpin       MoveKind = "unpin stable"    // remove the hash from the stable or active Service's selector
+	ActEdit        MoveKind = "edit"            // apply Spec
+	ActStop        MoveKind = "stop controller" // shut down gracefully
+	ActKill        MoveKind = "kill controller" // terminate immediately
+	ActController  MoveKind = "controller"      // replace the controller with Version; "" restarts the same one
 )
 
 // RolloutMove is one action on a Rollout. Fields that its kind does not use are ignored.
-type Move struct {
-	Act     Act
+type RolloutMove struct {
+	Act     MoveKind
 	Version string
 	Count   int
-	Steps   []Step
+	Steps   []CanaryStep
 	Spec    *Spec
 	// Until is a weight at which the next move starts immediately. It models an operator who reacts
 	// to a watch, even if the weight lasts for only one reconcile.
@@ -47,7 +47,7 @@ type Move struct {
 }
 
 // String returns a short description such as "ready v2 3".
-func (mv Move) String() string {
+func (mv RolloutMove) String() string {
 	switch mv.Act {
 	case ActDeploy:
 		return fmt.Sprintf("%s %s", mv.Act, mv.Version)
@@ -66,22 +66,24 @@ func (mv Move) String() string {
 }
 
 // Deploy returns a move that applies a version's pod template.
-func Deploy(version string) Move { return Move{Act: ActDeploy, Version: version} }
+func Deploy(version string) RolloutMove { return RolloutMove{Act: ActDeploy, Version: version} }
 
 // Ready returns a move that allows the given number of a version's pods to be ready.
-func Ready(version string, pods int) Move { return Move{Act: ActReady, Version: version, Count: pods} }
+func Ready(version string, pods int) RolloutMove {
+	return RolloutMove{Act: ActReady, Version: version, Count: pods}
+}
 
 // Elapse returns a move that advances the clock.
-func Elapse(seconds int) Move { return Move{Act: ActElapse, Count: seconds} }
+func Elapse(seconds int) RolloutMove { return RolloutMove{Act: ActElapse, Count: seconds} }
 
 // Scale returns a move that sets spec.replicas.
-func Scale(replicas int) Move { return Move{Act: ActReplicas, Count: replicas} }
+func Scale(replicas int) RolloutMove { return RolloutMove{Act: ActReplicas, Count: replicas} }
 
 // Do returns a move that takes no arguments.
-func Do(act Act) Move { return Move{Act: act} }
+func Do(act MoveKind) RolloutMove { return RolloutMove{Act: act} }
 
 // Apply performs a move without running the controller.
-func (m *Machine) Make(mv Move) {
+func (m *Machine) Apply(mv RolloutMove) {
 	m.woken = cmp.Or(string(mv.Act), m.woken)
 	switch mv.Act {
 	case ActNone:
@@ -98,24 +100,24 @@ func (m *Machine) Make(mv Move) {
 	case ActWeight:
 		m.EditWeight(mv.Count)
 	case ActPass:
-		m.end(Passed)
+		m.endAnalysis(Passed)
 	case ActFail:
-		m.end(Failed)
+		m.endAnalysis(Failed)
 	case ActEdit:
-		m.specify(*mv.Spec)
+		m.setSpec(*mv.Spec)
 	case ActRestart:
 		m.world.Stale = sizeOf(m.world.Sets...)
 	case ActUnpin:
 		m.world.StableService.Selector, m.world.ActiveService.Selector = "", ""
-		m.written(string(mv.Act))
+		m.recordExternalWrite(string(mv.Act))
 	case ActStop, ActKill:
-		m.away = true
+		m.controllerDown = true
 	case ActController:
 		rules := m.rules
 		if mv.Version != "" { // which may be "directory@release"
 			rules, _ = RulesFor(mv.Version[strings.LastIndex(mv.Version, "@")+1:])
 		}
-		m.Replace(rules)
+		m.ReplaceController(rules)
 	default:
 		m.command(mv.Act)
 	}

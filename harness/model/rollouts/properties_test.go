@@ -10,7 +10,7 @@ import (
 
 var genGroup = rapid.SampledFrom(Groups())
 
-func genSteps(t *rapid.T) []Step {
+func genSteps(t *rapid.T) []CanaryStep {
 	return rapid.SliceOfN(rapid.OneOf(
 		rapid.Map(rapid.IntRange(0, 100), SetWeight),
 		rapid.Map(rapid.IntRange(1, 60), PauseFor),
@@ -35,21 +35,21 @@ func TestCountsRespectFloorAndBounds(t *testing.T) {
 		rules, spec := RulesForGroup(genGroup.Draw(t, "group")), genSpec(t)
 		spec.DynamicStableScale = rapid.Bool().Draw(t, "dynamicStableScale")
 		weight := rapid.IntRange(0, 100).Draw(t, "weight")
-		spec.Steps = []Step{SetWeight(weight)}
+		spec.Steps = []CanaryStep{SetWeight(weight)}
 		v := View{Spec: spec, Status: Status{Stable: "v1", Current: "v2"}}
 		canary, stable := rules.Counts(v, nil)
-		least := spec.MinPods
+		minimum := spec.MinPods
 		if rules.MinPodsCappedToReplicas {
-			least = min(least, spec.Replicas)
+			minimum = min(minimum, spec.Replicas)
 		}
 		switch {
 		case canary < 0 || stable < 0:
 			t.Fatalf("negative: %d %d", canary, stable)
 		case (canary == 0) != (weight == 0):
 			t.Fatalf("weight %d has %d pods", weight, canary)
-		case canary > 0 && canary < least:
-			t.Fatalf("%d pods, below the floor %d", canary, least)
-		case canary > max(spec.Replicas, least):
+		case canary > 0 && canary < minimum:
+			t.Fatalf("%d pods, below the floor %d", canary, minimum)
+		case canary > max(spec.Replicas, minimum):
 			t.Fatalf("%d pods of %d", canary, spec.Replicas)
 		case !spec.DynamicStableScale && stable != spec.Replicas:
 			t.Fatalf("stable is %d", stable)
@@ -62,7 +62,7 @@ func TestCanaryGrowsWithWeight(t *testing.T) {
 		rules, spec := RulesForGroup(genGroup.Draw(t, "group")), genSpec(t)
 		last := 0
 		for weight := range 101 {
-			spec.Steps = []Step{SetWeight(weight)}
+			spec.Steps = []CanaryStep{SetWeight(weight)}
 			n, _ := rules.Counts(View{Spec: spec, Status: Status{Stable: "v1", Current: "v2"}}, nil)
 			if n < last {
 				t.Fatalf("weight %d has %d pods, %d had %d", weight, n, weight-1, last)
@@ -101,21 +101,21 @@ func drawMove(t *rapid.T, m *Machine) {
 	case "ready":
 		m.Ready(version, rapid.IntRange(0, 45).Draw(t, "pods"))
 	case "abort":
-		m.Make(Do(ActAbort))
+		m.Apply(Do(ActAbort))
 	case "retry":
-		m.Make(Do(ActRetry))
+		m.Apply(Do(ActRetry))
 	case "promote":
-		m.Make(Do(ActPromote))
+		m.Apply(Do(ActPromote))
 	case "full":
-		m.Make(Do(ActPromoteFull))
+		m.Apply(Do(ActPromoteFull))
 	case "skip":
-		m.Make(Do(ActSkipStep))
+		m.Apply(Do(ActSkipStep))
 	case "all":
-		m.Make(Do(ActSkipAll))
+		m.Apply(Do(ActSkipAll))
 	case "elapse":
 		m.Elapse(rapid.IntRange(0, 40).Draw(t, "seconds"))
 	case "analysis":
-		m.end(Passed)
+		m.endAnalysis(Passed)
 	case "undo":
 		m.Undo(0)
 	case "scale":
@@ -129,9 +129,9 @@ func TestOldReplicaSetIsWrittenOnlyWhenResized(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spec := genSpec(t)
 		spec.ScaleDownDelaySeconds = 3600
-		p := Ramped(RulesForGroup(genGroup.Draw(t, "group")), spec)
-		p.Leg("update", Deploy(V2), Do(ActPromoteFull))
-		p.fill(V2)
+		p := NewDeployedSimulator(RulesForGroup(genGroup.Draw(t, "group")), spec)
+		p.StartPhase("update", Deploy(V2), Do(ActPromoteFull))
+		p.readyAll(V2)
 		m := p.Machine
 		for range rapid.IntRange(1, 10).Draw(t, "moves") {
 			if rapid.Bool().Draw(t, "scale") {
@@ -141,7 +141,7 @@ func TestOldReplicaSetIsWrittenOnlyWhenResized(t *testing.T) {
 			}
 			for n, changed := 0, true; changed && n < settleMax; n++ {
 				before := m.World()
-				changed = m.Pass()
+				changed = m.Reconcile()
 				for _, was := range before.Sets {
 					inUse := []string{before.Template, before.Status.Stable, before.Status.Current}
 					now, _ := m.ReplicaSet(was.Version)
@@ -218,7 +218,7 @@ func TestWindowTakesTheLastSetWeight(t *testing.T) {
 
 // A settled machine stays as it is, and a clone does not share state.
 func TestCloneIsIndependent(t *testing.T) {
-	m := Ramped(RulesForGroup(Group19), Spec{Replicas: 4, Steps: []Step{SetWeight(50), PauseForever()}}).Machine
+	m := NewDeployedSimulator(RulesForGroup(Group19), Spec{Replicas: 4, Steps: []CanaryStep{SetWeight(50), PauseForever()}}).Machine
 	before := m.World()
 	c := m.Clone()
 	c.Deploy("v2")
@@ -233,7 +233,7 @@ func TestCloneIsIndependent(t *testing.T) {
 
 // The rules are plain data: changing one on purpose changes the prediction.
 func TestOneChangedRuleChangesThePrediction(t *testing.T) {
-	spec := Spec{Replicas: 20, MinPods: 2, Steps: []Step{SetWeight(5), PauseFor(1), SetWeight(100)}, Routing: RoutingSubsets, WindowRevisions: 3}
+	spec := Spec{Replicas: 20, MinPods: 2, Steps: []CanaryStep{SetWeight(5), PauseFor(1), SetWeight(100)}, Routing: RoutingSubsets, WindowRevisions: 3}
 	rules, _ := RulesFor("v1.9.2")
 	_, _, size := RollbackWindow(rules, spec, RollbackOptions{}).MaxWeightWhile("v1", 20)
 	rules.SubsetGuard = SubsetGuardSkip
@@ -245,7 +245,7 @@ func TestOneChangedRuleChangesThePrediction(t *testing.T) {
 
 // v1.8.0 has the subset guard but not the stable guard.
 func TestVersion180HasNoStableGuard(t *testing.T) {
-	spec := Spec{Replicas: 20, MinPods: 2, Steps: []Step{SetWeight(5), PauseFor(1)}, WindowRevisions: 3}
+	spec := Spec{Replicas: 20, MinPods: 2, Steps: []CanaryStep{SetWeight(5), PauseFor(1)}, WindowRevisions: 3}
 	short := 18
 	for version, want := range map[string][]int{"v1.8.0": {0, 5, 100, 0}, "v1.8.2": {0, 100, 0}} {
 		rules, _ := RulesFor(version)
@@ -258,8 +258,8 @@ func TestVersion180HasNoStableGuard(t *testing.T) {
 
 // Every branch and rule of a group has a source line.
 func TestEveryRuleIsRead(t *testing.T) {
-	for rule, place := range places {
-		for _, l := range lines {
+	for rule, place := range ruleSources {
+		for _, l := range releaseLines {
 			if l.group.Basis(rule).Tag != l.tag {
 				t.Errorf("places/%s.txt: %s is not read: %s, %s", l.tag, rule, place.source, place.note)
 			}

@@ -20,7 +20,7 @@ const (
 // reconciler holds the state of one reconcile, like upstream's rolloutContext. It reads the
 // snapshot in start and writes to the machine's world. Only selector changes are visible within the
 // same reconcile. rollout/canary.go:20 (v1.8.2)
-type pass struct {
+type reconciler struct {
 	m     *Machine
 	rules Rules
 	start World
@@ -46,16 +46,16 @@ type pass struct {
 }
 
 // notifyWatcher passes the current world to the Watch callback, if any.
-func (p *pass) watched() {
-	if p.m.look != nil {
-		if by := (decided{p.decision.Branch, p.rule, p.held}); by != (decided{}) {
+func (p *reconciler) notifyWatcher() {
+	if p.m.watcher != nil {
+		if by := (decisionSource{p.decision.Branch, p.rule, p.held}); by != (decisionSource{}) {
 			p.m.by = by // otherwise keep the previous reconcile's value
 		}
-		p.m.look(&p.m.world)
+		p.m.watcher(&p.m.world)
 	}
 }
 
-func (p *pass) reconcile() {
+func (p *reconciler) reconcile() {
 	w := &p.m.world
 	p.checkPaused()
 	s := p.start.Status
@@ -94,7 +94,7 @@ func (p *pass) reconcile() {
 // findNew creates the desired ReplicaSet if it is missing and gives it the highest revision.
 // endsEarly marks a reconcile that only scales or only resets the status; v1.7 creates no
 // ReplicaSet in those. rollout/sync.go:51 (v1.7.2)
-func (p *pass) findNew(endsEarly bool) {
+func (p *reconciler) findNew(endsEarly bool) {
 	w := &p.m.world
 	rs := find(w.Sets, w.Template)
 	if rs == nil {
@@ -116,7 +116,7 @@ func (p *pass) findNew(endsEarly bool) {
 }
 
 // view returns the inputs of the formulas, with the status from the start of the reconcile.
-func (p *pass) view() View {
+func (p *reconciler) view() View {
 	s := p.start.Status
 	v := View{
 		Spec: *p.m.spec, Status: s, Aborted: p.aborted(),
@@ -132,12 +132,12 @@ func (p *pass) view() View {
 	return v
 }
 
-func (p *pass) aborted() bool { return (p.start.Status.Abort || p.failed) && !p.removeAbort }
+func (p *reconciler) aborted() bool { return (p.start.Status.Abort || p.failed) && !p.removeAbort }
 
 // scaled reports whether spec.replicas changed since the new or stable ReplicaSet was last sized
 // (isScalingEvent). Such a reconcile only resizes ReplicaSets and skips Services and routing.
 // rollout/sync.go:320 (v1.8.2); v1.7 checks every ReplicaSet with pods (:332)
-func (p *pass) scaled() bool {
+func (p *reconciler) scaled() bool {
 	for _, rs := range p.start.Sets {
 		if rs.Version != p.start.Template && rs.Version != p.start.Status.Stable && !p.rules.AnyReplicaSetScales {
 			continue
@@ -150,19 +150,19 @@ func (p *pass) scaled() bool {
 	return false
 }
 
-func (p *pass) event(reason, format string, args ...any) {
-	if p.m.look == nil {
+func (p *reconciler) event(reason, format string, args ...any) {
+	if p.m.watcher == nil {
 		p.events = append(p.events, reason+": "+fmt.Sprintf(format, args...))
 	}
 }
 
-func (p *pass) inWindow() bool {
+func (p *reconciler) inWindow() bool {
 	s := p.start
 	return InWindow(s.Sets, s.Template, s.Status.Stable, p.m.spec.WindowRevisions)
 }
 
 // reconcileServices updates the Service selectors. rollout/service.go:253 (v1.8.2)
-func (p *pass) reconcileServices() {
+func (p *reconciler) reconcileServices() {
 	v, w := p.view(), &p.m.world
 	if v.Spec.PingPong { // rollout/service.go:245 (v1.8.2)
 		if !v.Status.FullyPromoted() {
@@ -179,7 +179,7 @@ func (p *pass) reconcileServices() {
 
 // ensureService switches a selector once the ReplicaSet has an available pod. When it first adopts
 // the Service, all pods must be available. rollout/service.go:293 (v1.8.2)
-func (p *pass) ensureService(svc *Service, name string, rs *ReplicaSet, check bool) {
+func (p *reconciler) ensureService(svc *Service, name string, rs *ReplicaSet, check bool) {
 	if p.m.spec.Routing != RoutingServices || rs == nil || svc.Selector == rs.Version {
 		return
 	}
@@ -192,7 +192,7 @@ func (p *pass) ensureService(svc *Service, name string, rs *ReplicaSet, check bo
 
 // reconcileTraffic updates the routing and returns false if an error ends the reconcile.
 // rollout/trafficrouting.go:156 (v1.8.2)
-func (p *pass) reconcileTraffic() bool {
+func (p *reconciler) reconcileTraffic() bool {
 	v, w := p.view(), &p.m.world
 	if v.Spec.basic() {
 		return true
@@ -201,7 +201,7 @@ func (p *pass) reconcileTraffic() bool {
 	if p.decision.Panics {
 		return p.fail("recovered from panic")
 	}
-	want := p.decision.Want
+	want := p.decision.DesiredWeight
 	if p.decision.Branch == "C" && !v.Spec.PingPong && (!v.Spec.DynamicStableScale || want == 0) {
 		p.ensureService(&w.CanaryService, "canary", v.Stable, false)
 	}
@@ -214,13 +214,13 @@ func (p *pass) reconcileTraffic() bool {
 	if p.rules.EarlyZeroWeight && (v.New == nil || v.New.Available == 0) && v.Status.Weights.Canary > 0 {
 		p.weightFirst = true
 		p.setWeight(want)
-		p.watched()
+		p.notifyWatcher()
 	}
 	canary, stable := p.hashes(v)
 	if !p.updateSubsets(v, canary, stable) {
 		return false
 	}
-	p.watched()
+	p.notifyWatcher()
 	p.setWeight(want)
 	weights := Weights{Canary: want, Stable: v.Spec.maxWeight() - want, CanaryVersion: canary, StableVersion: stable}
 	if !v.Status.HasWeights || v.Status.Weights != weights {
@@ -233,7 +233,7 @@ func (p *pass) reconcileTraffic() bool {
 // setWeight models the Istio router's SetWeight. If the Rollout lists no routes, it patches the
 // first unnamed route. Since v1.8.3 it also patches a named route if that is the only one; once a
 // managed route is added, it patches neither. rollout/trafficrouting/istio/istio.go:905 (v1.8.2)
-func (p *pass) setWeight(want int) {
+func (p *reconciler) setWeight(want int) {
 	w := &p.m.world
 	if p.m.spec.RoutesOmitted && (!p.rules.OnlyRouteNeedsNoName || w.Header) {
 		return
@@ -247,7 +247,7 @@ func (p *pass) setWeight(want int) {
 // removeHeader models RemoveManagedRoutes, which runs before the stable availability check. Since
 // v1.8 it also runs whenever the canary has no available pod. rollout/trafficrouting.go:225
 // (v1.8.2)
-func (p *pass) removeHeader() {
+func (p *reconciler) removeHeader() {
 	switch p.decision.Branch {
 	case "B", "C", "E":
 		p.m.world.Header = false
@@ -260,7 +260,7 @@ func (p *pass) removeHeader() {
 
 // setHeader creates or removes the managed route during the single reconcile in which a
 // setHeaderRoute step is current. rollout/trafficrouting.go:272 (v1.8.2)
-func (p *pass) setHeader(v View) {
+func (p *reconciler) setHeader(v View) {
 	step := v.step()
 	if step == nil || step.Header == "" || v.New == nil || v.New.Revision <= 1 {
 		return
@@ -270,7 +270,7 @@ func (p *pass) setHeader(v View) {
 
 // hashes returns the two versions that share the traffic. During a rollback to stable, the canary
 // is the previously desired version. rollout/trafficrouting.go:187 (v1.8.2)
-func (p *pass) hashes(v View) (canary, stable string) {
+func (p *reconciler) hashes(v View) (canary, stable string) {
 	if v.New != nil {
 		canary = v.New.Version
 	}
@@ -283,7 +283,7 @@ func (p *pass) hashes(v View) (canary, stable string) {
 	return canary, stable
 }
 
-func (p *pass) updateSubsets(v View, canary, stable string) bool {
+func (p *reconciler) updateSubsets(v View, canary, stable string) bool {
 	if v.Spec.Routing != RoutingSubsets {
 		return true
 	}
@@ -302,7 +302,7 @@ func (p *pass) updateSubsets(v View, canary, stable string) bool {
 	return true
 }
 
-func (p *pass) fail(err string) bool {
+func (p *reconciler) fail(err string) bool {
 	p.err = err
 	return false
 }

@@ -22,7 +22,7 @@ const (
 
 // releaseLine describes a Group. After you append one to releaseLines, TestEveryRuleIsRead lists
 // the rules that are missing from places/TAG.txt.
-type line struct {
+type releaseLine struct {
 	group Group
 	// first is the oldest release. tag is the release that the rules' line numbers refer to.
 	first, tag string
@@ -34,7 +34,7 @@ type line struct {
 	patches func(r *Rules, release string)
 }
 
-var lines = []line{{
+var releaseLines = []releaseLine{{
 	group: Group17, tag: "v1.7.2", read: []string{"v1.7.1", "v1.7.2"},
 	change: func(r *Rules) {
 		r.SubsetGuard, r.WindowSkipsAnalysis, r.AnyReplicaSetScales = SubsetGuardNone, true, true
@@ -70,7 +70,7 @@ var lines = []line{{
 
 // Groups returns all groups, oldest first.
 func Groups() (out []Group) {
-	for _, l := range lines {
+	for _, l := range releaseLines {
 		out = append(out, l.group)
 	}
 	return out
@@ -78,7 +78,7 @@ func Groups() (out []Group) {
 
 // index returns the group's position in releaseLines. An unknown group maps to the newest.
 func (g Group) index() (i int) {
-	for i < len(lines)-1 && lines[i].group != g {
+	for i < len(releaseLines)-1 && releaseLines[i].group != g {
 		i++
 	}
 	return i
@@ -86,7 +86,7 @@ func (g Group) index() (i int) {
 
 // RulesForGroup returns the rules of a group; an unknown one gets the newest rules.
 func RulesForGroup(group Group) (rules Rules) {
-	for _, l := range lines[:group.index()+1] {
+	for _, l := range releaseLines[:group.index()+1] {
 		l.change(&rules)
 		rules.Group = l.group
 	}
@@ -99,15 +99,15 @@ func RulesForGroup(group Group) (rules Rules) {
 func RulesFor(version string) (rules Rules, known bool) {
 	v := "v" + strings.TrimPrefix(version, "v")
 	release, _, _ := strings.Cut(semver.Canonical(v), "-")
-	i := len(lines) - 1
-	for release != "" && semver.Compare(release, lines[i].first) < 0 {
+	i := len(releaseLines) - 1
+	for release != "" && semver.Compare(release, releaseLines[i].first) < 0 {
 		i--
 	}
-	rules = RulesForGroup(lines[i].group)
-	if lines[i].patches != nil && release != "" {
-		lines[i].patches(&rules, release)
+	rules = RulesForGroup(releaseLines[i].group)
+	if releaseLines[i].patches != nil && release != "" {
+		releaseLines[i].patches(&rules, release)
 	}
-	return rules, slices.Contains(lines[i].read, v)
+	return rules, slices.Contains(releaseLines[i].read, v)
 }
 
 // ParseGroup returns the group of that name.

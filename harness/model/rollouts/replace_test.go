@@ -8,21 +8,21 @@ import (
 )
 
 // pausedCanary returns a canary of ten pods at its first pause.
-func underWay(group Group, steps ...Step) (*Player, *Machine) {
-	p := Ramped(RulesForGroup(group), Spec{Replicas: 10, Steps: steps, ScaleDownDelaySeconds: 1})
-	p.Make(Deploy(V2))
-	p.Grow(V2, 0)
-	p.Begin()
+func pausedCanary(group Group, steps ...CanaryStep) (*Simulator, *Machine) {
+	p := NewDeployedSimulator(RulesForGroup(group), Spec{Replicas: 10, Steps: steps, ScaleDownDelaySeconds: 1})
+	p.Apply(Deploy(V2))
+	p.ReadyOneByOne(V2, 0)
+	p.EndSetUp()
 	return p, p.Machine
 }
 
-func TestAnotherReleaseGoesOnWithWhatIsStored(t *testing.T) {
+func TestNewControllerContinuesFromStoredState(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		from, to := rapid.SampledFrom(Groups()).Draw(rt, "from"), rapid.SampledFrom(Groups()).Draw(rt, "to")
-		_, m := underWay(from, SetWeight(30), PauseForever(), SetWeight(100))
+		_, m := pausedCanary(from, SetWeight(30), PauseForever(), SetWeight(100))
 		before := m.World()
-		m.Replace(RulesForGroup(to))
+		m.ReplaceController(RulesForGroup(to))
 		m.Settle(settleMax)
 		after := m.World()
 		if !reflect.DeepEqual(after.Sets, before.Sets) || after.Weight != before.Weight || after.Status.Index != before.Status.Index || !after.Status.Paused {
@@ -34,24 +34,24 @@ func TestAnotherReleaseGoesOnWithWhatIsStored(t *testing.T) {
 	})
 }
 
-func TestForgottenStepsBeginAgain(t *testing.T) {
+func TestChangedStepsHashRestartsUpdate(t *testing.T) {
 	t.Parallel()
-	p, m := underWay(Group19, SetWeight(20), SetWeight(50), AnalysisStep(), SetWeight(100))
+	p, m := pausedCanary(Group19, SetWeight(20), SetWeight(50), AnalysisStep(), SetWeight(100))
 	if !m.Analysing() || m.Weight() != 50 {
 		t.Fatalf("at weight %d, analysing: %t", m.Weight(), m.Analysing())
 	}
-	m.Replace(RulesForGroup(Group183))
-	m.ForgetSteps()
-	p.Make(Move{})
+	m.ReplaceController(RulesForGroup(Group183))
+	m.InvalidateStepsHash()
+	p.Apply(RolloutMove{})
 	trace := m.Trace()
 	if got := trace.WeightSequence(); !reflect.DeepEqual(got, []int{50, 0, 20}) {
 		t.Errorf("weights %v\n%s", got, trace)
 	}
-	p.Grow(V2, 0)
+	p.ReadyOneByOne(V2, 0)
 	if !m.Analysing() {
 		t.Errorf("it does not get back to its analysis: %+v", m.Status())
 	}
-	p.Make(Do(ActPass))
+	p.Apply(Do(ActPass))
 	if m.Analysing() || m.Status().Index != 3 {
 		t.Errorf("the analysis does not end: %+v", m.Status())
 	}
@@ -60,7 +60,7 @@ func TestForgottenStepsBeginAgain(t *testing.T) {
 func TestNothingIsWrittenWhileNoControllerRuns(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		move  Move
+		move  RolloutMove
 		index int
 	}{
 		"a promotion is kept for later":  {Do(ActPromote), 2},
@@ -70,15 +70,15 @@ func TestNothingIsWrittenWhileNoControllerRuns(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			p, m := underWay(Group183, SetWeight(30), PauseForever(), SetWeight(100))
+			p, m := pausedCanary(Group183, SetWeight(30), PauseForever(), SetWeight(100))
 			before := m.World()
-			p.Leg("away", Do(ActStop), c.move)
+			p.StartPhase("away", Do(ActStop), c.move)
 			trace := m.Trace()
 			after := m.World()
 			if trace.Final().Phase != trace.Start.Phase || after.Weight != before.Weight || after.Status.Index != before.Status.Index {
 				t.Errorf("from %+v to %+v\n%s", before, after, trace)
 			}
-			m.Replace(RulesForGroup(Group19))
+			m.ReplaceController(RulesForGroup(Group19))
 			if m.Settle(settleMax); m.Status().Index != c.index {
 				t.Errorf("it goes on at step %d, want %d", m.Status().Index, c.index)
 			}

@@ -4,21 +4,21 @@ import "math"
 
 // ReplicasForWeight returns the number of pods that a weight needs, rounded up.
 // utils/replicaset/canary.go:388 (v1.8.2)
-func ShareOf(replicas, weight, maxWeight int) int {
+func ReplicasForWeight(replicas, weight, maxWeight int) int {
 	return int(math.Ceil(float64(weight) * float64(replicas) / float64(maxWeight)))
 }
 
 // ApplyMinPods raises a non-zero count to minPodsPerReplicaSet. utils/replicaset/canary.go:327
 // (v1.8.2), :357 (v1.10.1)
-func (r Rules) Floor(spec Spec, count int) int {
+func (r Rules) ApplyMinPods(spec Spec, count int) int {
 	if count == 0 || spec.MinPods == 0 {
 		return count
 	}
-	least := spec.MinPods
+	minimum := spec.MinPods
 	if r.MinPodsCappedToReplicas {
-		least = min(least, spec.Replicas)
+		minimum = min(minimum, spec.Replicas)
 	}
-	return max(count, least)
+	return max(count, minimum)
 }
 
 // CurrentSetWeight is the last setWeight at or before the current step, the full weight
@@ -55,7 +55,7 @@ func (r Rules) DesiredCanaryWeight(v View) int {
 	canary := max(v.Spec.Replicas-v.Stable.Available, v.New.Available)
 	for i := len(v.Spec.Steps) - 1; i >= 0; i-- {
 		w := v.Spec.Steps[i].SetWeight
-		if w != nil && ShareOf(v.Spec.Replicas, *w, v.Spec.maxWeight()) < canary {
+		if w != nil && ReplicasForWeight(v.Spec.Replicas, *w, v.Spec.maxWeight()) < canary {
 			return *w
 		}
 	}
@@ -105,24 +105,24 @@ func (r Rules) replicasOrWeight(v View) (*int, int) {
 // Counts returns the desired sizes of the canary and stable ReplicaSets. weights is the last
 // written traffic split, or nil to ignore it. utils/replicaset/canary.go:341 (v1.8.2)
 func (r Rules) Counts(v View, weights *Weights) (canary, stable int) {
-	replicas, most := v.Spec.Replicas, v.Spec.maxWeight()
+	replicas, maximum := v.Spec.Replicas, v.Spec.maxWeight()
 	fixed, weight := r.replicasOrWeight(v)
 	if fixed != nil {
 		canary = *fixed // minPodsPerReplicaSet does not apply
 	} else {
-		canary = r.Floor(v.Spec, ShareOf(replicas, weight, most))
+		canary = r.ApplyMinPods(v.Spec, ReplicasForWeight(replicas, weight, maximum))
 	}
 	if !v.Spec.DynamicStableScale {
 		return canary, replicas
 	}
-	stable = ShareOf(replicas, most-weight, most)
+	stable = ReplicasForWeight(replicas, maximum-weight, maximum)
 	if weights != nil {
-		stable = max(stable, ShareOf(replicas, weights.Stable, most))
+		stable = max(stable, ReplicasForWeight(replicas, weights.Stable, maximum))
 		if v.Status.Abort {
-			canary = max(canary, ShareOf(replicas, weights.Canary, most))
+			canary = max(canary, ReplicasForWeight(replicas, weights.Canary, maximum))
 		}
 	}
-	return r.Floor(v.Spec, canary), r.Floor(v.Spec, stable)
+	return r.ApplyMinPods(v.Spec, canary), r.ApplyMinPods(v.Spec, stable)
 }
 
 // counts calls Counts, or BasicCounts if there is no traffic routing.

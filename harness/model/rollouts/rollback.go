@@ -18,54 +18,54 @@ type RollbackOptions struct {
 
 // Titles of the phases of a rollback.
 const (
-	LegUpgrade  = "upgrade to v2"
-	LegOldGone  = "wait for v1 to be gone"
-	LegServed   = "wait for v2 to be served"
-	LegRollback = "roll back to v1"
-	LegRamp     = "pods become ready"
-	LegSettle   = "settle"
+	TitleUpgrade  = "upgrade to v2"
+	TitleOldGone  = "wait for v1 to be gone"
+	TitleServed   = "wait for v2 to be served"
+	TitleRollback = "roll back to v1"
+	TitleRamp     = "pods become ready"
+	TitleSettle   = "settle"
 )
 
 // RollbackWindow simulates a rollback from v2 to v1. It promotes v1, promotes v2, waits for v1 to
 // scale to 0, re-applies v1 and readies its pods one by one. The trace starts when v1 is re-applied
 // and ends when all delays have expired.
-func RollbackWindow(rules Rules, spec Spec, opts RollbackOptions) Play {
-	p := Ramped(rules, spec)
-	p.Leg(LegUpgrade, Deploy(V2), Do(ActPromoteFull))
-	p.fill(V2)
+func RollbackWindow(rules Rules, spec Spec, opts RollbackOptions) Simulation {
+	p := NewDeployedSimulator(rules, spec)
+	p.StartPhase(TitleUpgrade, Deploy(V2), Do(ActPromoteFull))
+	p.readyAll(V2)
 	if rs, _ := p.Machine.ReplicaSet(V2); p.Machine.Status().Stable != V2 {
-		p.Begin()
-		out := p.Play()
+		p.EndSetUp()
+		out := p.Result()
 		out.Invalid = fmt.Sprintf("v2 was never promoted: %d of %d pods available, %d wanted (%s)", rs.Available, rs.Size, spec.Replicas, rules.Basis(RulePromoteCount))
 		return out
 	}
 	if opts.OldStillUp {
-		p.Leg(LegServed, Move{})
+		p.StartPhase(TitleServed, RolloutMove{})
 	} else {
-		p.outlast(LegOldGone)
+		p.elapseAllDelays(TitleOldGone)
 	}
 	if opts.StableAvailable != nil {
-		p.Make(Ready(V2, *opts.StableAvailable))
+		p.Apply(Ready(V2, *opts.StableAvailable))
 	}
-	p.Begin()
-	p.Leg(LegRollback, Deploy(V1))
+	p.EndSetUp()
+	p.StartPhase(TitleRollback, Deploy(V1))
 	if opts.PromoteFullBeforeFirst {
-		p.Leg(string(ActPromoteFull), Do(ActPromoteFull))
+		p.StartPhase(string(ActPromoteFull), Do(ActPromoteFull))
 	}
-	p.Leg(LegRamp)
-	p.Walk(V1, opts.PromotePauses, opts.AbortAtWeight)
-	p.Look()
+	p.StartPhase(TitleRamp)
+	p.AdvanceSteps(V1, opts.PromotePauses, opts.AbortAtWeight)
+	p.EnsurePhaseRecorded()
 	if opts.AbortAtWeight != nil {
-		p.Leg(fmt.Sprintf("abort at weight %d", *opts.AbortAtWeight), Do(ActAbort))
-		p.Walk(V1, opts.PromotePauses, nil)
+		p.StartPhase(fmt.Sprintf("abort at weight %d", *opts.AbortAtWeight), Do(ActAbort))
+		p.AdvanceSteps(V1, opts.PromotePauses, nil)
 	}
-	p.outlast(LegSettle)
-	return p.Play()
+	p.elapseAllDelays(TitleSettle)
+	return p.Result()
 }
 
 // elapseAllDelays adds a phase in which all scale-down delays expire.
-func (p *Player) outlast(title string) {
-	for p.Leg(title); p.Delay(); {
+func (p *Simulator) elapseAllDelays(title string) {
+	for p.StartPhase(title); p.ElapseScaleDownDelay(); {
 	}
-	p.Look()
+	p.EnsurePhaseRecorded()
 }

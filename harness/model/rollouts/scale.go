@@ -7,7 +7,7 @@ import (
 
 // scale models reconcileCanaryReplicaSets. It handles the stable, new and old ReplicaSets in that
 // order, and stops after the first change. rollout/canary.go:433 (v1.8.2)
-func (p *pass) scale() bool {
+func (p *reconciler) scale() bool {
 	p.removeDeadlines()
 	if p.scaleStable() || p.scaleNew() {
 		return true
@@ -16,11 +16,11 @@ func (p *pass) scale() bool {
 }
 
 // live returns the mutable ReplicaSet that the snapshot rs was copied from.
-func (p *pass) live(rs *ReplicaSet) *ReplicaSet { return find(p.m.world.Sets, rs.Version) }
+func (p *reconciler) live(rs *ReplicaSet) *ReplicaSet { return find(p.m.world.Sets, rs.Version) }
 
 // removeDeadlines cancels the scale-down of ReplicaSets that are in use again.
 // rollout/replicaset.go:100 (v1.8.2)
-func (p *pass) removeDeadlines() {
+func (p *reconciler) removeDeadlines() {
 	v := p.view()
 	if v.New != nil && !p.delaysAbort(v) {
 		p.live(v.New).Deadline = nil
@@ -30,9 +30,9 @@ func (p *pass) removeDeadlines() {
 	}
 }
 
-func (p *pass) resize(rs *ReplicaSet, size int) bool {
+func (p *reconciler) resize(rs *ReplicaSet, size int) bool {
 	live := p.live(rs)
-	p.desire(live)
+	p.annotateDesiredReplicas(live)
 	if live.Size == size {
 		return false
 	}
@@ -46,14 +46,14 @@ func (p *pass) resize(rs *ReplicaSet, size int) bool {
 
 // annotateDesiredReplicas sets the desired-replicas annotation, which accompanies every resize.
 // rollout/sync.go:371 (v1.8.2)
-func (p *pass) desire(live *ReplicaSet) {
+func (p *reconciler) annotateDesiredReplicas(live *ReplicaSet) {
 	replicas := p.m.spec.Replicas
 	live.Desired = &replicas
 }
 
 // scaleStable sizes the stable ReplicaSet from the previous reconcile's weights, so that traffic
 // moves away before pods are removed. rollout/canary.go:98 (v1.8.2)
-func (p *pass) scaleStable() bool {
+func (p *reconciler) scaleStable() bool {
 	v := p.view()
 	if v.Stable == nil || (v.New != nil && v.New.Version == v.Stable.Version) {
 		return false
@@ -63,7 +63,7 @@ func (p *pass) scaleStable() bool {
 }
 
 // scaleNew models reconcileNewReplicaSet. rollout/replicaset.go:119 (v1.8.2)
-func (p *pass) scaleNew() bool {
+func (p *reconciler) scaleNew() bool {
 	v := p.view()
 	if v.New == nil && p.rules.ScalesPreviousCanary && v.Spec.BlueGreen == nil && !v.Status.FullyPromoted() {
 		v.New = find(p.start.Sets, v.Status.Current)
@@ -84,7 +84,7 @@ func (p *pass) scaleNew() bool {
 	return p.resize(v.New, size)
 }
 
-func (p *pass) newSize(v View) int {
+func (p *reconciler) newSize(v View) int {
 	if v.Spec.BlueGreen != nil {
 		return v.previewSize()
 	}
@@ -93,7 +93,7 @@ func (p *pass) newSize(v View) int {
 }
 
 // delaysAbort models shouldDelayScaleDownOnAbort. rollout/replicaset.go:187 (v1.8.2)
-func (p *pass) delaysAbort(v View) bool {
+func (p *reconciler) delaysAbort(v View) bool {
 	if !p.aborted() || v.Stable == nil || v.Spec.basic() {
 		return false
 	}
@@ -104,10 +104,10 @@ func (p *pass) delaysAbort(v View) bool {
 // abortDelay decides whether to keep an aborted canary or scale it down. The delay starts once the
 // stable ReplicaSet is fully available. The controller does not wait for a deadline beyond the
 // resync period. rollout/replicaset.go:133 (v1.8.2)
-func (p *pass) abortDelay(v View) (keep, down bool) {
+func (p *reconciler) abortDelay(v View) (keep, down bool) {
 	rs, now := p.live(v.New), p.m.world.Now
 	if p.rules.AbortDelaySyncsReplicas && (rs.Deadline == nil || *rs.Deadline > now) {
-		p.desire(rs)
+		p.annotateDesiredReplicas(rs)
 	}
 	if rs.Deadline != nil {
 		return *rs.Deadline > now && *rs.Deadline-now < defaultResync, *rs.Deadline <= now
@@ -126,7 +126,7 @@ func (p *pass) abortDelay(v View) (keep, down bool) {
 
 // scaleOthers takes old ReplicaSets down, newest first, as far as availability allows.
 // rollout/canary.go:168 (v1.8.2)
-func (p *pass) scaleOthers() bool {
+func (p *reconciler) scaleOthers() bool {
 	v := p.view()
 	others := p.others(v)
 	scaled := p.removeUnhealthy(others)
@@ -134,7 +134,7 @@ func (p *pass) scaleOthers() bool {
 	for _, rs := range p.start.Sets {
 		total += rs.Available
 	}
-	_, unavailable := v.Spec.fences()
+	_, unavailable := v.Spec.surgeAndUnavailable()
 	spare := total - (v.Spec.Replicas - unavailable)
 	if spare <= 0 {
 		return false // upstream reports no scaling, even if it removed unhealthy pods
@@ -163,7 +163,7 @@ func (p *pass) scaleOthers() bool {
 	return scaled
 }
 
-func (p *pass) others(v View) []ReplicaSet {
+func (p *reconciler) others(v View) []ReplicaSet {
 	var out []ReplicaSet
 	for _, rs := range p.start.Sets {
 		isNew := v.New != nil && rs.Version == v.New.Version
@@ -178,7 +178,7 @@ func (p *pass) others(v View) []ReplicaSet {
 
 // removeUnhealthy first drops the pods of old ReplicaSets that are not available.
 // rollout/replicaset.go:250 (v1.8.2)
-func (p *pass) removeUnhealthy(others []ReplicaSet) bool {
+func (p *reconciler) removeUnhealthy(others []ReplicaSet) bool {
 	scaled := false
 	for _, rs := range others {
 		if rs.Available < rs.Size && p.resize(&rs, rs.Available) {
@@ -190,7 +190,7 @@ func (p *pass) removeUnhealthy(others []ReplicaSet) bool {
 
 // otherSize is 0 for an intermediate version, and the present size during the
 // scale-down delay of a former stable one. rollout/replicaset.go:282 (v1.8.2)
-func (p *pass) otherSize(v View, rs *ReplicaSet) int {
+func (p *reconciler) otherSize(v View, rs *ReplicaSet) int {
 	if !v.Status.FullyPromoted() && rs.Deadline == nil || v.Spec.DynamicStableScale {
 		return 0
 	}
@@ -207,7 +207,7 @@ func (p *pass) otherSize(v View, rs *ReplicaSet) int {
 
 // referenced reports whether traffic may still reach version (isReplicaSetReferenced).
 // rollout/replicaset.go:321 (v1.8.2), :397 (v1.9.2)
-func (p *pass) referenced(version string) bool {
+func (p *reconciler) referenced(version string) bool {
 	s, w := p.start.Status, p.m.world
 	names := []string{s.Stable, s.Current}
 	if s.HasWeights {

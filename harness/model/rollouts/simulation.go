@@ -3,8 +3,8 @@ package rollouts
 import "slices"
 
 // MoveResult is the steady state that the controller reaches after a move.
-type Stop struct {
-	Move Move
+type MoveResult struct {
+	Move RolloutMove
 	// Title is the title of the phase that the move belongs to.
 	Title string
 	// Row is the final state. Row.Pass is -1 if the controller did not settle, and Row.Err is set
@@ -13,36 +13,36 @@ type Stop struct {
 	// Rows is the length of the trace at this point.
 	Rows int
 	// HotLoop is true if the controller keeps writing without effect. See Trace.IsHotLooping.
-	Restless bool
+	HotLoop bool
 	// ServiceFlaps is true if the canary Service switched back to stable while the aborted version
 	// still had pods. The real controller flips the selector back and forth while such pods exist;
 	// the rows do not show that.
-	Flips bool
+	ServiceFlaps bool
 	// ControllerDown is true if no controller runs.
-	Away bool
+	ControllerDown bool
 }
 
 // Simulation is the model's result for a drill and its set-up.
-type Play struct {
+type Simulation struct {
 	// SetUp and Stops hold one result for each move of the set-up and of the drill.
-	SetUp, Stops []Stop
+	SetUp, Stops []MoveResult
 	// Trace covers the drill, without the set-up.
 	Trace
 }
 
 // ScriptPhase holds consecutive moves with the same title and the controller's reaction to them. It
 // corresponds to one script step of a run.
-type Leg struct {
+type ScriptPhase struct {
 	Title string
-	Stops []Stop
+	Stops []MoveResult
 	Trace
 }
 
 // FirstMove returns the move that starts the phase.
-func (l Leg) Move() Move { return l.Stops[0].Move }
+func (l ScriptPhase) FirstMove() RolloutMove { return l.Stops[0].Move }
 
 // GroupByTitle splits stops wherever the title changes.
-func ByTitle(stops []Stop) (out [][]Stop) {
+func GroupByTitle(stops []MoveResult) (out [][]MoveResult) {
 	for from, to := 0, 1; from < len(stops); to++ {
 		if to == len(stops) || stops[to].Title != stops[from].Title {
 			out, from = append(out, stops[from:to]), to
@@ -52,23 +52,23 @@ func ByTitle(stops []Stop) (out [][]Stop) {
 }
 
 // Phases returns the phases of the drill, without the set-up.
-func (p *Play) Legs() []Leg {
-	var out []Leg
+func (p *Simulation) Phases() []ScriptPhase {
+	var out []ScriptPhase
 	trace, from := p.Trace, 0
-	for _, stops := range ByTitle(p.Stops) {
+	for _, stops := range GroupByTitle(p.Stops) {
 		last := &stops[len(stops)-1]
 		trace.Rows = p.Rows[from:last.Rows]
-		out = append(out, Leg{last.Title, stops, trace})
+		out = append(out, ScriptPhase{last.Title, stops, trace})
 		trace.Start, from = last.Row, last.Rows
 	}
 	return out
 }
 
 // PhaseByTitle returns the first phase with the given title.
-func (p *Play) Leg(title string) (Leg, bool) {
-	legs := p.Legs()
-	if i := slices.IndexFunc(legs, func(l Leg) bool { return l.Title == title }); i >= 0 {
+func (p *Simulation) PhaseByTitle(title string) (ScriptPhase, bool) {
+	legs := p.Phases()
+	if i := slices.IndexFunc(legs, func(l ScriptPhase) bool { return l.Title == title }); i >= 0 {
 		return legs[i], true
 	}
-	return Leg{}, false
+	return ScriptPhase{}, false
 }

@@ -31,7 +31,7 @@ type CanaryScale struct {
 }
 
 // CanaryStep is one step of the canary strategy. Exactly one field is set.
-type Step struct {
+type CanaryStep struct {
 	SetWeight      *int
 	Pause          *Pause
 	SetCanaryScale *CanaryScale
@@ -52,28 +52,34 @@ const (
 )
 
 // SetWeight returns a setWeight step.
-func SetWeight(weight int) Step { return Step{SetWeight: &weight} }
+func SetWeight(weight int) CanaryStep { return CanaryStep{SetWeight: &weight} }
 
 // PauseFor returns a pause of some seconds.
-func PauseFor(seconds int) Step { return Step{Pause: &Pause{Seconds: seconds}} }
+func PauseFor(seconds int) CanaryStep { return CanaryStep{Pause: &Pause{Seconds: seconds}} }
 
 // PauseForever returns an indefinite pause.
-func PauseForever() Step { return Step{Pause: &Pause{Indefinite: true}} }
+func PauseForever() CanaryStep { return CanaryStep{Pause: &Pause{Indefinite: true}} }
 
 // ScaleTo returns a setCanaryScale step with a number of replicas.
-func ScaleTo(replicas int) Step { return Step{SetCanaryScale: &CanaryScale{Replicas: &replicas}} }
+func ScaleTo(replicas int) CanaryStep {
+	return CanaryStep{SetCanaryScale: &CanaryScale{Replicas: &replicas}}
+}
 
 // ScaleToWeight returns a setCanaryScale step with a weight.
-func ScaleToWeight(weight int) Step { return Step{SetCanaryScale: &CanaryScale{Weight: &weight}} }
+func ScaleToWeight(weight int) CanaryStep {
+	return CanaryStep{SetCanaryScale: &CanaryScale{Weight: &weight}}
+}
 
 // ScaleMatchWeight returns a setCanaryScale step with matchTrafficWeight.
-func ScaleMatchWeight() Step { return Step{SetCanaryScale: &CanaryScale{MatchTrafficWeight: true}} }
+func ScaleMatchWeight() CanaryStep {
+	return CanaryStep{SetCanaryScale: &CanaryScale{MatchTrafficWeight: true}}
+}
 
 // AnalysisStep returns an analysis step.
-func AnalysisStep() Step { return Step{Analysis: true} }
+func AnalysisStep() CanaryStep { return CanaryStep{Analysis: true} }
 
 // String formats the step in the syntax of the *.test corpus files.
-func (s Step) String() string {
+func (s CanaryStep) String() string {
 	switch {
 	case s.SetWeight != nil:
 		return fmt.Sprint(*s.SetWeight)
@@ -118,7 +124,7 @@ type Spec struct {
 	Replicas int
 	// MinPods is minPodsPerReplicaSet; 0 means unset.
 	MinPods int
-	Steps   []Step
+	Steps   []CanaryStep
 	Routing Routing
 	// WindowRevisions is rollbackWindow.revisions; 0 means no rollbackWindow.
 	WindowRevisions int

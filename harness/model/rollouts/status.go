@@ -127,7 +127,7 @@ type View struct {
 
 // step is GetCurrentCanaryStep: nil when there are no steps or none is left.
 // utils/replicaset/canary.go:452 (v1.8.2)
-func (v View) step() *Step {
+func (v View) step() *CanaryStep {
 	if v.Status.Index < 0 || v.Status.Index >= len(v.Spec.Steps) {
 		return nil
 	}

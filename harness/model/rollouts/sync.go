@@ -4,7 +4,7 @@ import "fmt"
 
 // resetStatus models the first reconcile after the template or the steps change, which does nothing
 // else. rollout/canary.go:372 (v1.8.2)
-func (p *pass) resetStatus() {
+func (p *reconciler) resetStatus() {
 	s, v := &p.newStatus, p.view()
 	s.Current, s.StepsHash = p.start.Template, p.m.steps
 	s.PromoteFull, s.Index = false, 0
@@ -27,7 +27,7 @@ func (p *pass) resetStatus() {
 
 // syncStatus models syncRolloutStatusCanary. Within rollbackWindow, every reconcile clears pauses
 // and aborts and moves the step index to the end. rollout/canary.go:390 (v1.8.2)
-func (p *pass) syncStatus() {
+func (p *reconciler) syncStatus() {
 	s, v := &p.newStatus, p.view()
 	s.Current = p.start.Template
 	n := len(v.Spec.Steps)
@@ -64,7 +64,7 @@ func (p *pass) syncStatus() {
 // promoteReason returns the reason to promote, or "" if it is too early (shouldFullPromote). It
 // reads the stored step index, not the one that this reconcile advanced. rollout/sync.go:937
 // (v1.8.2)
-func (p *pass) promoteReason(v View) string {
+func (p *reconciler) promoteReason(v View) string {
 	if v.Stable == nil {
 		return "Initial deploy"
 	}
@@ -92,7 +92,7 @@ func (r Rules) enoughToPromote(v View) bool {
 }
 
 // promote marks the desired ReplicaSet as stable. rollout/sync.go:1003 (v1.8.2)
-func (p *pass) promote(reason string) {
+func (p *reconciler) promote(reason string) {
 	s := &p.newStatus
 	p.clearPause, p.removeAbort = true, true
 	s.PromoteFull, s.CheckPoint = false, false
@@ -104,7 +104,7 @@ func (p *pass) promote(reason string) {
 }
 
 // stepDone models completedCurrentCanaryStep. rollout/canary.go:319 (v1.8.2)
-func (p *pass) stepDone(v View, step *Step) bool {
+func (p *reconciler) stepDone(v View, step *CanaryStep) bool {
 	switch {
 	case step.Pause != nil:
 		return p.pauseDone(v, step.Pause)
@@ -118,7 +118,7 @@ func (p *pass) stepDone(v View, step *Step) bool {
 
 // pauseDone reports whether the user removed the pause condition or the pause expired.
 // rollout/pause.go:185 (v1.8.2)
-func (p *pass) pauseDone(v View, pause *Pause) bool {
+func (p *reconciler) pauseDone(v View, pause *Pause) bool {
 	if v.Status.ControllerPause && !v.Status.Paused {
 		return true
 	}
@@ -127,7 +127,7 @@ func (p *pass) pauseDone(v View, pause *Pause) bool {
 
 // pause is reconcileCanaryPause: it begins the pause of a pause step.
 // rollout/canary.go:125 (v1.8.2)
-func (p *pass) pause() {
+func (p *reconciler) pause() {
 	v := p.view()
 	step := v.step()
 	if v.Status.PromoteFull || step == nil || step.Pause == nil || v.Status.Paused || v.Status.ControllerPause {
@@ -138,7 +138,7 @@ func (p *pass) pause() {
 
 // patch stores the new status (persistRolloutStatus, CalculatePauseStatus). rollout/pause.go:59
 // (v1.8.2)
-func (p *pass) patch() {
+func (p *reconciler) patch() {
 	s, was := &p.newStatus, p.start.Status
 	p.conditions(s, was)
 	s.Abort = p.aborted() || p.addAbort
@@ -160,14 +160,14 @@ func (p *pass) patch() {
 
 // patchScaled stores the status after a scaling event. Upstream's syncReplicasOnly starts from a
 // copy of the status instead of an empty one, so it preserves a pending promote.
-func (p *pass) patchScaled() {
+func (p *reconciler) patchScaled() {
 	p.patch()
 	if was := p.start.Status; was.ControllerPause && !was.Paused {
 		p.m.world.Status.ControllerPause = true
 	}
 }
 
-func (p *pass) pauseReason() string {
+func (p *reconciler) pauseReason() string {
 	if p.m.spec.BlueGreen != nil {
 		return "BlueGreenPause"
 	}

@@ -29,7 +29,7 @@ func (m *Machine) NextPause() (seconds int, ok bool) {
 }
 
 // HasUnavailablePods reports whether a version has fewer available pods than desired.
-func (m *Machine) Missing(version string) bool {
+func (m *Machine) HasUnavailablePods(version string) bool {
 	rs, ok := m.ReplicaSet(version)
 	return ok && rs.Available < rs.Size
 }

@@ -15,11 +15,11 @@ type Row struct {
 	// Weight is the canary weight of the VirtualService.
 	Weight int
 	// StatusWeight is the canary weight in status.canary.weights.
-	Noted int
+	StatusWeight int
 	// SecondWeight is the canary weight of the second VirtualService. Header is true if the managed
 	// route of a setHeaderRoute step exists.
-	Second int
-	Header bool
+	SecondWeight int
+	Header       bool
 	// Size is each ReplicaSet's spec.replicas, by version.
 	Size map[string]int
 	// Replicas is spec.replicas of the Rollout.
@@ -48,15 +48,15 @@ type Row struct {
 	Active, Preview string
 	// Branch is the Decision branch that chose DesiredWeight. It is empty if the reconcile only
 	// reset the status.
-	Branch string
-	Want   int
-	Basis  Basis
+	Branch        string
+	DesiredWeight int
+	Basis         Basis
 	// BlockedBy names the check that kept DesiredWeight from being written: "G" for
 	// Rules.StableGuard, "I" for Rules.SubsetGuard. With SubsetGuardSkip, "I" blocks only the
 	// DestinationRule.
-	Held      string
-	HeldBasis Basis
-	Events    []string
+	BlockedBy    string
+	BlockedBasis Basis
+	Events       []string
 	// Err is the error that ended the reconcile before scaling and the status patch.
 	Err string
 }
@@ -150,7 +150,7 @@ func (t Trace) Count(reason string) int {
 // changing the state, which triggers the next. For example, with an aborted canary that still has
 // pods, each reconcile points the canary Service at the canary and back (rollout/service.go:281,
 // rollout/trafficrouting.go:206, v1.8.2).
-func (t Trace) Restless() bool { return t.Final().HasEvent(EventSwitch) }
+func (t Trace) IsHotLooping() bool { return t.Final().HasEvent(EventSwitch) }
 
 // Errors returns the distinct reconcile errors.
 func (t Trace) Errors() []string {
@@ -187,7 +187,7 @@ func (r Row) HasEvent(reason string) bool {
 func (r Row) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%3d %-16s weight=%-3d want=%-3d branch=%-2s%-1s index=%d stable=%s current=%s",
-		r.Pass, r.Move, r.Weight, r.Want, r.Branch, r.Held, r.Index, r.Stable, r.Current)
+		r.Pass, r.Move, r.Weight, r.DesiredWeight, r.Branch, r.BlockedBy, r.Index, r.Stable, r.Current)
 	versions := make([]string, 0, len(r.Size))
 	for v := range r.Size {
 		versions = append(versions, v)

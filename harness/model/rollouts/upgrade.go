@@ -4,7 +4,7 @@ import "slices"
 
 // UpgradeTraits holds the properties of a Rollout that determine how a controller upgrade affects
 // it.
-type Member struct {
+type UpgradeTraits struct {
 	// AntiAffinity is the strategy's antiAffinity setting: none, "preferred" or "required".
 	AntiAffinity AntiAffinity `json:"antiAffinity,omitempty"`
 	// OwnPodAntiAffinity is true if the pod template has its own podAntiAffinity.
@@ -60,7 +60,7 @@ const (
 )
 
 // UpgradeOutcome is an Effect with its explanation.
-type Cause struct {
+type UpgradeOutcome struct {
 	Effect Effect
 	// Why explains the effect in one sentence. It is empty for Untouched.
 	Why   string
@@ -83,8 +83,8 @@ func (g Group) serialization() serialization {
 }
 
 // UpgradeHistory tracks one Rollout across several controller version changes.
-type Life struct {
-	Member
+type UpgradeHistory struct {
+	UpgradeTraits
 	at Group
 	// label is the serialization behind the current ReplicaSet's hash label, or nil if the hash
 	// belongs to another template.
@@ -102,39 +102,39 @@ type Life struct {
 // NewUpgradeHistory starts the history of a Rollout created under the given group. The controller
 // writes the whole spec with each new revision, including fields that the manifest omits
 // (rollout/sync.go:119, v1.8.3).
-func NewLife(m Member, at Group) Life {
+func NewUpgradeHistory(m UpgradeTraits, at Group) UpgradeHistory {
 	written := at.serialization()
-	return Life{Member: m, at: at, label: &written, bare: m.BareAnalysis && (m.Reapplied || !written.filled), excludes: m.Paused}
+	return UpgradeHistory{UpgradeTraits: m, at: at, label: &written, bare: m.BareAnalysis && (m.Reapplied || !written.filled), excludes: m.Paused}
 }
 
 // ChangeVersion switches the controller to another release and returns the effect on the Rollout.
-func (l Life) Change(to Group) (Life, Cause) {
+func (l UpgradeHistory) ChangeVersion(to Group) (UpgradeHistory, UpgradeOutcome) {
 	from, next := l.at.serialization(), to.serialization()
-	was, c := l.Invalid(), Cause{Effect: Untouched}
+	was, c := l.Invalid(), UpgradeOutcome{Effect: Untouched}
 	switch l.at = to; {
 	case l.Invalid() && was:
 		return l, c
 	case l.Invalid():
-		return l, Cause{Degraded, "the last part of a VirtualService's name is its namespace from v1.10 on, so it is looked for in the namespace svc", to.basisOf(RuleRouteName)}
+		return l, UpgradeOutcome{Degraded, "the last part of a VirtualService's name is its namespace from v1.10 on, so it is looked for in the namespace svc", to.basisOf(RuleRouteName)}
 	case was:
-		c = Cause{Recovered, "the second part of a VirtualService's name is its namespace, so it is found", to.basisOf(RuleRouteName)}
+		c = UpgradeOutcome{Recovered, "the second part of a VirtualService's name is its namespace, so it is found", to.basisOf(RuleRouteName)}
 	}
 	switch {
 	case l.label != nil && *l.label == next:
 	case l.older != nil && *l.older == next:
-		c = Cause{Reverted, "the release finds an older ReplicaSet by the hash that it computes itself", to.basisOf(RuleFindByHash)}
+		c = UpgradeOutcome{Reverted, "the release finds an older ReplicaSet by the hash that it computes itself", to.basisOf(RuleFindByHash)}
 		l.Twin = l.label == nil
 		l.label, l.older, l.Paused = l.older, l.label, l.Pauses && !l.olderStable
 	case l.Twin:
-		c = Cause{Reverted, "the hash of every template changes, and of two ReplicaSets with the same template the older is found first", to.basisOf(RuleHash, RuleFindOldest, RuleFindEqual)}
+		c = UpgradeOutcome{Reverted, "the hash of every template changes, and of two ReplicaSets with the same template the older is found first", to.basisOf(RuleHash, RuleFindOldest, RuleFindEqual)}
 		l.label, l.older, l.olderStable, l.Paused, l.Twin = nil, l.label, !l.Paused && l.Pauses, l.Pauses, false
 	case l.Edited:
-		c = Cause{Redeployed, "the hash of every template changes, and the ReplicaSet's template was edited, so that no ReplicaSet has the Rollout's", to.basisOf(RuleHash, RuleFindEqual)}
-	case l.lost():
-		c = Cause{Redeployed, "the hash of every template changes, and of the injected preferred anti-affinity an empty podAntiAffinity is left, which the Rollout's template does not have", to.basisOf(RuleHash, RuleRemoveAffinity, RuleFindEqual)}
+		c = UpgradeOutcome{Redeployed, "the hash of every template changes, and the ReplicaSet's template was edited, so that no ReplicaSet has the Rollout's", to.basisOf(RuleHash, RuleFindEqual)}
+	case l.templateDiffers():
+		c = UpgradeOutcome{Redeployed, "the hash of every template changes, and of the injected preferred anti-affinity an empty podAntiAffinity is left, which the Rollout's template does not have", to.basisOf(RuleHash, RuleRemoveAffinity, RuleFindEqual)}
 	// includes a preferred rule for which templateDiffers is false
 	case l.AntiAffinity != AntiAffinityNone && l.Updated && !l.excludes:
-		c = Cause{Rewritten, "the hash of every template changes, so the injected anti-affinity is taken for an old one and made to exclude the ReplicaSet's own pods", to.basisOf(RuleHash, RuleAffinityUpdate, RuleAffinityWrite)}
+		c = UpgradeOutcome{Rewritten, "the hash of every template changes, so the injected anti-affinity is taken for an old one and made to exclude the ReplicaSet's own pods", to.basisOf(RuleHash, RuleAffinityUpdate, RuleAffinityWrite)}
 		l.excludes = true
 	}
 	switch {
@@ -144,30 +144,30 @@ func (l Life) Change(to Group) (Life, Cause) {
 	case c.Effect == Reverted:
 		l.bare = l.bare && !next.filled
 	case c.Effect == Untouched && l.Paused && l.bare && from.filled != next.filled:
-		c = Cause{Restarted, "the hash of the steps changes: an analysis step is stored without what v1.8 always writes", to.basisOf(RuleStepHash, RuleAnalysisType, RuleReset)}
+		c = UpgradeOutcome{Restarted, "the hash of the steps changes: an analysis step is stored without what v1.8 always writes", to.basisOf(RuleStepHash, RuleAnalysisType, RuleReset)}
 	}
 	return l, c
 }
 
 // Invalid reports whether the running release rejects the Rollout's spec.
-func (l Life) Invalid() bool {
+func (l UpgradeHistory) Invalid() bool {
 	return l.FullName && slices.Index(Groups(), l.at) >= slices.Index(Groups(), Group110)
 }
 
 // templateDiffers reports whether the ReplicaSet's template, without the injected anti-affinity,
 // differs from the Rollout's.
-func (l Life) lost() bool {
+func (l UpgradeHistory) templateDiffers() bool {
 	return l.AntiAffinity == AntiAffinityPreferred && l.Updated && !l.OwnPodAntiAffinity
 }
 
 // Reapply applies the manifest again, which removes the stored fields that it omits.
-func (l Life) Reapply() (Life, Cause) {
+func (l UpgradeHistory) Reapply() (UpgradeHistory, UpgradeOutcome) {
 	was := l.bare
 	l.bare = l.BareAnalysis
 	if l.Paused && l.bare && !was && !l.Invalid() && !l.at.serialization().filled {
-		return l, Cause{Restarted, "the hash of the steps changes: v1.8 has stored what the manifest leaves out, and applying the manifest takes it away", l.at.basisOf(RuleStepHash, RuleAnalysisType, RuleReset)}
+		return l, UpgradeOutcome{Restarted, "the hash of the steps changes: v1.8 has stored what the manifest leaves out, and applying the manifest takes it away", l.at.basisOf(RuleStepHash, RuleAnalysisType, RuleReset)}
 	}
-	return l, Cause{Effect: Untouched}
+	return l, UpgradeOutcome{Effect: Untouched}
 }
 
 func (g Group) basisOf(rules ...Rule) []Basis {

@@ -8,61 +8,61 @@ import (
 )
 
 // applyUpgrades starts at the first release and switches to each following one.
-func course(m Member, groups ...Group) []Effect {
-	life := NewLife(m, groups[0])
+func applyUpgrades(m UpgradeTraits, groups ...Group) []Effect {
+	life := NewUpgradeHistory(m, groups[0])
 	var out []Effect
 	for _, to := range groups[1:] {
-		var c Cause
-		life, c = life.Change(to)
+		var c UpgradeOutcome
+		life, c = life.ChangeVersion(to)
 		out = append(out, c.Effect)
 	}
 	return out
 }
 
-func TestAnUpgradeTouches(t *testing.T) {
+func TestUpgradeEffects(t *testing.T) {
 	t.Parallel()
 	there, newer, back := []Group{Group183, Group19}, []Group{Group19, Group110}, []Group{Group183, Group19, Group183}
 	for name, c := range map[string]struct {
-		member Member
+		member UpgradeTraits
 		groups []Group
 		want   []Effect
 	}{
-		"no ordinary Rollout":                                     {Member{Updated: true}, back, []Effect{Untouched, Untouched}},
-		"no paused one":                                           {Member{Updated: true, Pauses: true, Paused: true}, back, []Effect{Untouched, Untouched}},
-		"preferred anti-affinity, there and back":                 {Member{Updated: true, AntiAffinity: AntiAffinityPreferred}, back, []Effect{Redeployed, Reverted}},
-		"preferred anti-affinity, of a downgrade":                 {Member{Updated: true, AntiAffinity: AntiAffinityPreferred}, []Group{Group110, Group183}, []Effect{Redeployed}},
-		"no preferred anti-affinity without a change of the hash": {Member{Updated: true, AntiAffinity: AntiAffinityPreferred}, newer, []Effect{Untouched}},
-		"no preferred anti-affinity before the first update":      {Member{AntiAffinity: AntiAffinityPreferred}, there, []Effect{Untouched}},
-		"preferred anti-affinity beside one of the template":      {Member{Updated: true, AntiAffinity: AntiAffinityPreferred, OwnPodAntiAffinity: true}, there, []Effect{Rewritten}},
-		"required anti-affinity once":                             {Member{Updated: true, AntiAffinity: AntiAffinityRequired}, []Group{Group183, Group19, Group183, Group19}, []Effect{Rewritten, Untouched, Untouched}},
-		"no required anti-affinity in the middle of an update":    {Member{Updated: true, Pauses: true, Paused: true, AntiAffinity: AntiAffinityRequired}, there, []Effect{Untouched}},
-		"an edited template":                                      {Member{Updated: true, Edited: true}, back, []Effect{Redeployed, Reverted}},
-		"no edited template that is found by its hash":            {Member{Updated: true, Edited: true}, newer, []Effect{Untouched}},
-		"a twin": {Member{Updated: true, Twin: true}, back, []Effect{Reverted, Reverted}},
-		"no inline analysis that v1.8 has stored whole":                   {Member{Updated: true, Pauses: true, Paused: true, BareAnalysis: true}, back, []Effect{Untouched, Untouched}},
-		"inline analysis whose manifest was applied again":                {Member{Updated: true, Pauses: true, Paused: true, BareAnalysis: true, Reapplied: true}, back, []Effect{Restarted, Restarted}},
-		"inline analysis of a downgrade":                                  {Member{Updated: true, Pauses: true, Paused: true, BareAnalysis: true}, []Group{Group19, Group183}, []Effect{Restarted}},
-		"no inline analysis outside of an update":                         {Member{Updated: true, Pauses: true, BareAnalysis: true, Reapplied: true}, there, []Effect{Untouched}},
-		"no inline analysis within versions that write it alike":          {Member{Updated: true, Pauses: true, Paused: true, BareAnalysis: true, Reapplied: true}, []Group{Group17, Group183}, []Effect{Untouched}},
-		"anti-affinity first, of one that is paused in front of analysis": {Member{Updated: true, Pauses: true, Paused: true, BareAnalysis: true, Reapplied: true, AntiAffinity: AntiAffinityPreferred}, there, []Effect{Redeployed}},
+		"no ordinary Rollout":                                     {UpgradeTraits{Updated: true}, back, []Effect{Untouched, Untouched}},
+		"no paused one":                                           {UpgradeTraits{Updated: true, Pauses: true, Paused: true}, back, []Effect{Untouched, Untouched}},
+		"preferred anti-affinity, there and back":                 {UpgradeTraits{Updated: true, AntiAffinity: AntiAffinityPreferred}, back, []Effect{Redeployed, Reverted}},
+		"preferred anti-affinity, of a downgrade":                 {UpgradeTraits{Updated: true, AntiAffinity: AntiAffinityPreferred}, []Group{Group110, Group183}, []Effect{Redeployed}},
+		"no preferred anti-affinity without a change of the hash": {UpgradeTraits{Updated: true, AntiAffinity: AntiAffinityPreferred}, newer, []Effect{Untouched}},
+		"no preferred anti-affinity before the first update":      {UpgradeTraits{AntiAffinity: AntiAffinityPreferred}, there, []Effect{Untouched}},
+		"preferred anti-affinity beside one of the template":      {UpgradeTraits{Updated: true, AntiAffinity: AntiAffinityPreferred, OwnPodAntiAffinity: true}, there, []Effect{Rewritten}},
+		"required anti-affinity once":                             {UpgradeTraits{Updated: true, AntiAffinity: AntiAffinityRequired}, []Group{Group183, Group19, Group183, Group19}, []Effect{Rewritten, Untouched, Untouched}},
+		"no required anti-affinity in the middle of an update":    {UpgradeTraits{Updated: true, Pauses: true, Paused: true, AntiAffinity: AntiAffinityRequired}, there, []Effect{Untouched}},
+		"an edited template":                                      {UpgradeTraits{Updated: true, Edited: true}, back, []Effect{Redeployed, Reverted}},
+		"no edited template that is found by its hash":            {UpgradeTraits{Updated: true, Edited: true}, newer, []Effect{Untouched}},
+		"a twin": {UpgradeTraits{Updated: true, Twin: true}, back, []Effect{Reverted, Reverted}},
+		"no inline analysis that v1.8 has stored whole":                   {UpgradeTraits{Updated: true, Pauses: true, Paused: true, BareAnalysis: true}, back, []Effect{Untouched, Untouched}},
+		"inline analysis whose manifest was applied again":                {UpgradeTraits{Updated: true, Pauses: true, Paused: true, BareAnalysis: true, Reapplied: true}, back, []Effect{Restarted, Restarted}},
+		"inline analysis of a downgrade":                                  {UpgradeTraits{Updated: true, Pauses: true, Paused: true, BareAnalysis: true}, []Group{Group19, Group183}, []Effect{Restarted}},
+		"no inline analysis outside of an update":                         {UpgradeTraits{Updated: true, Pauses: true, BareAnalysis: true, Reapplied: true}, there, []Effect{Untouched}},
+		"no inline analysis within versions that write it alike":          {UpgradeTraits{Updated: true, Pauses: true, Paused: true, BareAnalysis: true, Reapplied: true}, []Group{Group17, Group183}, []Effect{Untouched}},
+		"anti-affinity first, of one that is paused in front of analysis": {UpgradeTraits{Updated: true, Pauses: true, Paused: true, BareAnalysis: true, Reapplied: true, AntiAffinity: AntiAffinityPreferred}, there, []Effect{Redeployed}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if got := course(c.member, c.groups...); !slices.Equal(got, c.want) {
+			if got := applyUpgrades(c.member, c.groups...); !slices.Equal(got, c.want) {
 				t.Errorf("over %v: %v, want %v", c.groups, got, c.want)
 			}
 		})
 	}
 }
 
-func TestApplyingAgainRestartsWhatV18HasFilledIn(t *testing.T) {
+func TestReapplyAfterV18DefaultsRestartsUpdate(t *testing.T) {
 	t.Parallel()
-	m := Member{Updated: true, Pauses: true, Paused: true, BareAnalysis: true}
-	life := NewLife(m, Group183)
+	m := UpgradeTraits{Updated: true, Pauses: true, Paused: true, BareAnalysis: true}
+	life := NewUpgradeHistory(m, Group183)
 	if _, c := life.Reapply(); c.Effect != Untouched {
 		t.Errorf("under 1.8: %s", c.Effect)
 	}
-	life, _ = life.Change(Group19)
+	life, _ = life.ChangeVersion(Group19)
 	life, c := life.Reapply()
 	if c.Effect != Restarted || c.Why == "" || len(c.Basis) == 0 {
 		t.Errorf("under 1.9: %+v", c)
@@ -73,9 +73,9 @@ func TestApplyingAgainRestartsWhatV18HasFilledIn(t *testing.T) {
 }
 
 // allUpgradeTraits returns every possible combination of traits.
-func members(t *rapid.T) Member {
+func allUpgradeTraits(t *rapid.T) UpgradeTraits {
 	b := func(name string) bool { return rapid.Bool().Draw(t, name) }
-	m := Member{
+	m := UpgradeTraits{
 		AntiAffinity:       rapid.SampledFrom([]AntiAffinity{AntiAffinityNone, AntiAffinityPreferred, AntiAffinityRequired}).Draw(t, "anti-affinity"),
 		OwnPodAntiAffinity: b("own"), BareAnalysis: b("bare"), Reapplied: b("reapplied"), Pauses: b("pauses"), Edited: b("edited"), Twin: b("twin"),
 	}
@@ -87,10 +87,10 @@ func members(t *rapid.T) Member {
 func TestNothingIsTouchedWithoutAReasonAndWithinOneGroup(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
-		m := members(rt)
+		m := allUpgradeTraits(rt)
 		at := rapid.SampledFrom(Groups()).Draw(rt, "from")
 		to := rapid.SampledFrom(Groups()).Draw(rt, "to")
-		_, c := NewLife(m, at).Change(to)
+		_, c := NewUpgradeHistory(m, at).ChangeVersion(to)
 		if at.serialization() == to.serialization() && c.Effect != Untouched {
 			rt.Fatalf("%+v from %s to %s: %s", m, at, to, c.Effect)
 		}
@@ -105,12 +105,12 @@ func TestNothingIsTouchedWithoutAReasonAndWithinOneGroup(t *testing.T) {
 	})
 }
 
-func TestTheSameWayTwiceFindsWhatTheFirstLeft(t *testing.T) {
+func TestRepeatedUpgradeReusesReplicaSets(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
-		m := members(rt)
+		m := allUpgradeTraits(rt)
 		m.BareAnalysis = false
-		effects := course(m, Group183, Group19, Group183, Group19)
+		effects := applyUpgrades(m, Group183, Group19, Group183, Group19)
 		if touched := effects[0] == Redeployed || effects[0] == Reverted; touched != (effects[1] == Reverted) {
 			rt.Fatalf("%+v: %v", m, effects)
 		}

@@ -12,9 +12,9 @@ package rollouts
 //	F3  canary at its desired size after the last step: full weight
 //	N   no steps: weight 0 until promotion
 type Decision struct {
-	Branch string
-	Want   int
-	Basis  Basis
+	Branch        string
+	DesiredWeight int
+	Basis         Basis
 	// Panics is set where the controller divides by zero replicas.
 	Panics bool
 }
@@ -47,11 +47,11 @@ func (r Rules) decide(v View) Decision {
 		if v.Status.Index > len(v.Spec.Steps) {
 			return Decision{Branch: "F1", Panics: true} // index n+1, out of range
 		}
-		return Decision{Branch: "F1", Want: v.setWeightBefore(v.Status.Index)}
+		return Decision{Branch: "F1", DesiredWeight: v.setWeightBefore(v.Status.Index)}
 	case v.Status.Index != len(v.Spec.Steps):
-		return Decision{Branch: "F2", Want: v.CurrentSetWeight()}
+		return Decision{Branch: "F2", DesiredWeight: v.CurrentSetWeight()}
 	}
-	return Decision{Branch: "F3", Want: v.Spec.maxWeight()}
+	return Decision{Branch: "F3", DesiredWeight: v.Spec.maxWeight()}
 }
 
 // promoteFullWeight freezes the weight at what was last written; only with
@@ -59,14 +59,14 @@ func (r Rules) decide(v View) Decision {
 func promoteFullWeight(v View) Decision {
 	d := Decision{Branch: "E"}
 	if !v.Spec.DynamicStableScale {
-		d.Want = v.Status.Weights.Canary
+		d.DesiredWeight = v.Status.Weights.Canary
 		return d
 	}
 	if v.Spec.Replicas == 0 {
 		d.Panics = true
 		return d
 	}
-	d.Want = v.Spec.maxWeight() * v.New.Available / v.Spec.Replicas
+	d.DesiredWeight = v.Spec.maxWeight() * v.New.Available / v.Spec.Replicas
 	return d
 }
 
@@ -87,17 +87,17 @@ func (r Rules) onAbort(v View, branch string) Decision {
 		d.Panics = !r.AbortLadder
 		return d
 	}
-	most := v.Spec.maxWeight()
-	served := most * v.Stable.Available / v.Spec.Replicas
-	unserved := max(0, most-served)
+	maximum := v.Spec.maxWeight()
+	served := maximum * v.Stable.Available / v.Spec.Replicas
+	unserved := max(0, maximum-served)
 	if !r.AbortLadder {
-		d.Want = unserved
+		d.DesiredWeight = unserved
 		if v.Status.HasWeights {
-			d.Want = min(d.Want, v.Status.Weights.Canary)
+			d.DesiredWeight = min(d.DesiredWeight, v.Status.Weights.Canary)
 		}
 		return d
 	}
-	d.Want = r.ladderWeight(v, unserved, served)
+	d.DesiredWeight = r.ladderWeight(v, unserved, served)
 	return d
 }
 
@@ -107,23 +107,23 @@ func (r Rules) ladderWeight(v View, unserved, served int) int {
 	if v.New == nil {
 		return 0
 	}
-	rung := r.DesiredCanaryWeight(v)
+	nextWeight := r.DesiredCanaryWeight(v)
 	if !v.Status.HasWeights {
-		return max(unserved, rung)
+		return max(unserved, nextWeight)
 	}
 	now := v.Status.Weights.Canary
-	if rung <= 0 {
+	if nextWeight <= 0 {
 		return min(unserved, now)
 	}
-	if served < v.Spec.maxWeight()-rung {
+	if served < v.Spec.maxWeight()-nextWeight {
 		return now
 	}
-	return min(rung, now)
+	return min(nextWeight, now)
 }
 
 // RequiredStablePods returns how many stable pods must be available before the controller applies a
 // canary weight, rounded down. rollout/trafficrouting.go:138 (v1.8.2)
-func (r Rules) StableNeeds(spec Spec, want int) int {
+func (r Rules) RequiredStablePods(spec Spec, want int) int {
 	if !r.StableGuard {
 		return 0
 	}
@@ -143,7 +143,7 @@ func (r Rules) stableReady(v View, want int) bool {
 	if v.Stable == nil {
 		return false
 	}
-	needs := r.StableNeeds(v.Spec, want)
+	needs := r.RequiredStablePods(v.Spec, want)
 	if v.Stable.Available >= needs {
 		return true
 	}

@@ -12,16 +12,16 @@ type Basis struct {
 }
 
 // Locations holds a rule's file and its line number in each of several releases.
-type Place struct {
+type Locations struct {
 	file, note string
 	lines      []int
 }
 
 // NewLocations takes one line number per release. 0 means that the release does not have the rule.
-func PlaceOf(file, note string, lines ...int) Place { return Place{file, note, lines} }
+func NewLocations(file, note string, lines ...int) Locations { return Locations{file, note, lines} }
 
 // At returns the Basis for the release with the given index and tag.
-func (p Place) At(release int, tag string) Basis {
+func (p Locations) At(release int, tag string) Basis {
 	return Basis{Source: p.file, Line: p.lines[release], Tag: tag, Note: p.note}
 }
 

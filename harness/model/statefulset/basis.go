@@ -45,29 +45,29 @@ const (
 // ruleSources holds each rule's line number for every group, oldest first. For groups with
 // MaxUnavailableStatefulSet enabled, RuleUpdate and RuleBudget point into the feature's own update
 // function.
-var places = map[Rule]sourceref.Place{
-	RuleMissing:        sourceref.PlaceOf(controlGo, "a missing pod is made", 388, 388, 440, 441, 435, 439, 439),
-	RuleOrdered:        sourceref.PlaceOf(controlGo, "an ordered set stops at the first pod that is not available", 436, 436, 488, 487, 481, 485, 485),
-	RulePartition:      sourceref.PlaceOf(controlGo, "the update ends at the partition", 677, 677, 729, 767, 711, 828, 879),
-	RuleRevisionFor:    sourceref.PlaceOf(utilsGo, "below the partition a pod is made at the current revision, else at that of the template", 536, 536, 536, 532, 533, 538, 538),
-	RuleSameRevision:   sourceref.PlaceOf(controlGo, "a template that was there before is that revision again", 241, 241, 290, 291, 291, 295, 295),
-	RuleUpdate:         sourceref.PlaceOf(controlGo, "from the highest ordinal down", 680, 680, 732, 809, 714, 919, 977),
-	RuleUpdateParallel: sourceref.PlaceOf(controlGo, "from the highest ordinal down", 680, 680, 732, 809, 714, 899, 957),
-	RuleBroken:         sourceref.PlaceOf(controlGo, "unavailable pods of an old revision go first, whatever the budget", 0, 0, 0, 0, 0, 882, 940),
-	RuleBudget:         sourceref.PlaceOf(controlGo, "not while too many pods are unavailable", 696, 696, 748, 792, 728, 863, 921),
-	RuleMaxUnavailable: sourceref.PlaceOf(utilsGo, "a percentage goes down, but never below 1", 691, 691, 691, 687, 688, 700, 702),
-	RuleFeature:        sourceref.PlaceOf(featuresGo, "whether MaxUnavailableStatefulSet is on", 1507, 1468, 1474, 1515, 1672, 1839, 1874),
-	RuleField:          sourceref.PlaceOf(strategyGo, "without the gate the API server drops maxUnavailable", 126, 126, 126, 121, 121, 121, 124),
-	RuleComplete:       sourceref.PlaceOf(utilsGo, "the current revision moves on when all pods are updated and ready", 642, 642, 642, 638, 639, 645, 645),
-	RuleObserved:       sourceref.PlaceOf(controlGo, "the status says which generation it speaks of", 539, 539, 591, 586, 574, 585, 630),
-	RuleBudgetRange:    sourceref.PlaceOf(controlGo, "maxUnavailable applies to the pods from the partition up", 0, 0, 0, 0, 0, 0, 887),
-	RuleScaleDownFirst: sourceref.PlaceOf(controlGo, "a Parallel set deletes surplus pods before it creates missing ones", 0, 0, 0, 0, 0, 0, 747),
+var ruleSources = map[Rule]sourceref.Locations{
+	RuleMissing:        sourceref.NewLocations(controlGo, "a missing pod is made", 388, 388, 440, 441, 435, 439, 439),
+	RuleOrdered:        sourceref.NewLocations(controlGo, "an ordered set stops at the first pod that is not available", 436, 436, 488, 487, 481, 485, 485),
+	RulePartition:      sourceref.NewLocations(controlGo, "the update ends at the partition", 677, 677, 729, 767, 711, 828, 879),
+	RuleRevisionFor:    sourceref.NewLocations(utilsGo, "below the partition a pod is made at the current revision, else at that of the template", 536, 536, 536, 532, 533, 538, 538),
+	RuleSameRevision:   sourceref.NewLocations(controlGo, "a template that was there before is that revision again", 241, 241, 290, 291, 291, 295, 295),
+	RuleUpdate:         sourceref.NewLocations(controlGo, "from the highest ordinal down", 680, 680, 732, 809, 714, 919, 977),
+	RuleUpdateParallel: sourceref.NewLocations(controlGo, "from the highest ordinal down", 680, 680, 732, 809, 714, 899, 957),
+	RuleBroken:         sourceref.NewLocations(controlGo, "unavailable pods of an old revision go first, whatever the budget", 0, 0, 0, 0, 0, 882, 940),
+	RuleBudget:         sourceref.NewLocations(controlGo, "not while too many pods are unavailable", 696, 696, 748, 792, 728, 863, 921),
+	RuleMaxUnavailable: sourceref.NewLocations(utilsGo, "a percentage goes down, but never below 1", 691, 691, 691, 687, 688, 700, 702),
+	RuleFeature:        sourceref.NewLocations(featuresGo, "whether MaxUnavailableStatefulSet is on", 1507, 1468, 1474, 1515, 1672, 1839, 1874),
+	RuleField:          sourceref.NewLocations(strategyGo, "without the gate the API server drops maxUnavailable", 126, 126, 126, 121, 121, 121, 124),
+	RuleComplete:       sourceref.NewLocations(utilsGo, "the current revision moves on when all pods are updated and ready", 642, 642, 642, 638, 639, 645, 645),
+	RuleObserved:       sourceref.NewLocations(controlGo, "the status says which generation it speaks of", 539, 539, 591, 586, 574, 585, 630),
+	RuleBudgetRange:    sourceref.NewLocations(controlGo, "maxUnavailable applies to the pods from the partition up", 0, 0, 0, 0, 0, 0, 887),
+	RuleScaleDownFirst: sourceref.NewLocations(controlGo, "a Parallel set deletes surplus pods before it creates missing ones", 0, 0, 0, 0, 0, 0, 747),
 }
 
 // Basis returns the source location of rule in the group's release, or the zero value for an
 // unknown rule.
 func (g Group) Basis(rule Rule) Basis {
-	p, ok := places[rule]
+	p, ok := ruleSources[rule]
 	if !ok {
 		return Basis{}
 	}

@@ -3,7 +3,7 @@ package statefulset
 import "testing"
 
 func TestEveryRuleHasABasis(t *testing.T) {
-	for rule := range places {
+	for rule := range ruleSources {
 		for _, g := range Groups() {
 			b := g.Basis(rule)
 			r := RulesForGroup(g)

@@ -22,16 +22,16 @@ import (
 // That makes no difference here: a reconcile that misses them tries to create them again, fails and
 // ends.
 type Checker struct {
-	rules   Rules
-	sets    []Set
-	moments []snapshot
-	now     snapshot
-	added   map[int][]Event // pod creations by ordinal
-	seen    int
+	rules      Rules
+	sets       []Set
+	moments    []snapshot
+	now        snapshot
+	added      map[int][]Event // pod creations by ordinal
+	eventCount int
 	// frontier holds the oldest views that can explain the last action: for each version of the
 	// set, the oldest pod snapshot.
-	frontier []view
-	passes   map[view]Pass
+	frontier   []view
+	reconciles map[view]ReconcileResult
 }
 
 type view struct{ set, moment int }
@@ -41,7 +41,7 @@ func NewChecker(rules Rules) *Checker {
 	now := snapshot{map[int]Pod{}, map[int]int{}}
 	return &Checker{
 		rules: rules, now: now, moments: []snapshot{now.clone()}, added: map[int][]Event{},
-		frontier: []view{{0, 0}}, passes: map[view]Pass{},
+		frontier: []view{{0, 0}}, reconciles: map[view]ReconcileResult{},
 	}
 }
 
@@ -49,7 +49,7 @@ func NewChecker(rules Rules) *Checker {
 func Check(rules Rules, history []Event) error {
 	c := NewChecker(rules)
 	for _, e := range history {
-		if err := c.See(e); err != nil {
+		if err := c.Observe(e); err != nil {
 			return err
 		}
 	}
@@ -58,22 +58,22 @@ func Check(rules Rules, history []Event) error {
 
 // Observe checks the next event. An error describes the violation and what the model allows in the
 // newest view.
-func (c *Checker) See(e Event) error {
-	c.seen++
+func (c *Checker) Observe(e Event) error {
+	c.eventCount++
 	if e.Kind == SetChanged {
 		if e.Set == nil {
-			return fmt.Errorf("event %d: set: what it is now is missing", c.seen)
+			return fmt.Errorf("event %d: set: what it is now is missing", c.eventCount)
 		}
 		c.sets = append(c.sets, *e.Set)
 		return nil
 	}
 	if verb, ok := c.now.call(e); ok {
 		if err := c.explain(verb, e); err != nil {
-			return fmt.Errorf("event %d: %s: %w", c.seen, e, err)
+			return fmt.Errorf("event %d: %s: %w", c.eventCount, e, err)
 		}
 	}
 	if err := c.now.apply(e); err != nil {
-		return fmt.Errorf("event %d: %s: %w: the history has a gap", c.seen, e, err)
+		return fmt.Errorf("event %d: %s: %w: the history has a gap", c.eventCount, e, err)
 	}
 	if e.Kind == Added {
 		c.added[e.Ordinal] = append(c.added[e.Ordinal], e)
@@ -97,12 +97,12 @@ func (c *Checker) explain(verb Verb, e Event) error {
 		}
 	}
 	if len(next) == 0 {
-		return c.refuse()
+		return c.rejectionError()
 	}
 	c.frontier = next
-	for v := range c.passes {
+	for v := range c.reconciles {
 		if v.moment < c.oldest(v.set) {
-			delete(c.passes, v)
+			delete(c.reconciles, v)
 		}
 	}
 	return nil
@@ -120,11 +120,11 @@ func (c *Checker) oldest(set int) int {
 	return oldest
 }
 
-func (c *Checker) pass(v view) Pass {
-	p, ok := c.passes[v]
+func (c *Checker) reconcile(v view) ReconcileResult {
+	p, ok := c.reconciles[v]
 	if !ok {
 		p = c.rules.Reconcile(View{Set: c.sets[v.set], Pods: c.moments[v.moment].pods})
-		c.passes[v] = p
+		c.reconciles[v] = p
 	}
 	return p
 }
@@ -132,7 +132,7 @@ func (c *Checker) pass(v view) Pass {
 // issues reports whether a reconcile of v performs the action, and its earlier batches have
 // completed.
 func (c *Checker) issues(v view, verb Verb, e Event) bool {
-	actions := c.pass(v).Actions
+	actions := c.reconcile(v).Actions
 	for _, a := range actions {
 		if a.Verb != verb || a.Ordinal != e.Ordinal || verb == Create && a.Revision != e.Revision {
 			continue
@@ -158,11 +158,11 @@ func (c *Checker) done(a Action, then snapshot) bool {
 }
 
 // rejectionError returns an error that lists what the model allows instead.
-func (c *Checker) refuse() error {
+func (c *Checker) rejectionError() error {
 	if len(c.sets) == 0 {
 		return fmt.Errorf("not allowed: there is no set yet")
 	}
-	newest := c.pass(view{len(c.sets) - 1, len(c.moments) - 1})
+	newest := c.reconcile(view{len(c.sets) - 1, len(c.moments) - 1})
 	allowed := make([]string, 0, len(newest.Actions))
 	for _, a := range newest.Actions {
 		allowed = append(allowed, a.String())
@@ -170,8 +170,8 @@ func (c *Checker) refuse() error {
 	switch {
 	case len(allowed) > 0:
 		return fmt.Errorf("not allowed in any view; the newest allows: %s", strings.Join(allowed, ", "))
-	case newest.Waits != "":
-		return fmt.Errorf("not allowed in any view; in the newest the controller waits for %s", newest.Waits)
+	case newest.WaitingFor != "":
+		return fmt.Errorf("not allowed in any view; in the newest the controller waits for %s", newest.WaitingFor)
 	}
 	return fmt.Errorf("not allowed in any view; in the newest there is nothing to do")
 }

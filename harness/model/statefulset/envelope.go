@@ -4,7 +4,7 @@ package statefulset
 // all pods start ready and none fails.
 type Envelope struct {
 	// MinReady is the minimum number of ready, non-terminating pods.
-	LeastReady int
+	MinReady int
 	// MaxUnavailable is the number of pods that the update takes down at once.
 	MaxUnavailable int
 	// Deletions lists the ordinals in deletion order, from the highest down to the partition.
@@ -18,7 +18,7 @@ type Envelope struct {
 
 // Envelope returns the bounds of an update of all pods at or above the partition.
 func (r Rules) Envelope(spec Spec) Envelope {
-	e := Envelope{LeastReady: spec.Replicas, CreationsOrdered: true}
+	e := Envelope{MinReady: spec.Replicas, CreationsOrdered: true}
 	if spec.OnDelete {
 		return e
 	}
@@ -26,7 +26,7 @@ func (r Rules) Envelope(spec Spec) Envelope {
 		e.Deletions = append(e.Deletions, spec.Start+i)
 	}
 	e.MaxUnavailable = min(r.MaxUnavailableOf(spec), len(e.Deletions))
-	e.LeastReady -= e.MaxUnavailable
+	e.MinReady -= e.MaxUnavailable
 	e.CreationsOrdered = spec.ordered() || e.MaxUnavailable <= 1
 	return e
 }

@@ -14,20 +14,20 @@ import (
 // lagging simulates a controller with stale caches. Pods change at random, even between two calls
 // of one reconcile.
 type lagging struct {
-	t       *rapid.T
-	rules   Rules
-	set     Set
-	now     snapshot
-	sets    []Set
-	moments []snapshot
-	seen    view // the view of the last reconcile
-	history []Event
+	t        *rapid.T
+	rules    Rules
+	set      Set
+	now      snapshot
+	sets     []Set
+	moments  []snapshot
+	lastView view // the view of the last reconcile
+	history  []Event
 }
 
 func newLagging(t *rapid.T, rules Rules, spec Spec) *lagging {
 	l := &lagging{t: t, rules: rules, now: snapshot{map[int]Pod{}, map[int]int{}}}
 	l.moments = []snapshot{l.now.clone()}
-	l.setTo(Set{Spec: spec, Template: Old})
+	l.setTo(Set{Spec: spec, Template: OldRevision})
 	return l
 }
 
@@ -38,7 +38,7 @@ func (l *lagging) setTo(set Set) {
 }
 
 // apply applies an event and reports whether the API server accepted it.
-func (l *lagging) happens(e Event) bool {
+func (l *lagging) apply(e Event) bool {
 	if l.now.apply(e) != nil {
 		return false
 	}
@@ -48,10 +48,10 @@ func (l *lagging) happens(e Event) bool {
 }
 
 // reconcile runs one reconcile on a randomly stale view.
-func (l *lagging) pass() {
-	l.seen.set = rapid.IntRange(l.seen.set, len(l.sets)-1).Draw(l.t, "set seen")
-	l.seen.moment = rapid.IntRange(l.seen.moment, len(l.moments)-1).Draw(l.t, "moment seen")
-	pass := l.rules.Reconcile(View{l.sets[l.seen.set], l.moments[l.seen.moment].pods})
+func (l *lagging) reconcile() {
+	l.lastView.set = rapid.IntRange(l.lastView.set, len(l.sets)-1).Draw(l.t, "set seen")
+	l.lastView.moment = rapid.IntRange(l.lastView.moment, len(l.moments)-1).Draw(l.t, "moment seen")
+	pass := l.rules.Reconcile(View{l.sets[l.lastView.set], l.moments[l.lastView.moment].pods})
 	actions := pass.Actions
 	for len(actions) > 0 {
 		batch := actions[0].Batch
@@ -65,7 +65,7 @@ func (l *lagging) pass() {
 		actions = actions[n:]
 	}
 	set := l.set
-	if l.sets[l.seen.set] == set { // else the status update conflicts
+	if l.sets[l.lastView.set] == set { // else the status update conflicts
 		set.Current, set.CurrentReplicas = pass.Current, pass.CurrentReplicas
 		if set != l.set {
 			l.setTo(set)
@@ -80,10 +80,10 @@ func (l *lagging) calls(batch []Action) bool {
 			l.environment()
 		}
 		if a.Verb == Create {
-			ok = l.happens(Event{Kind: Added, Ordinal: a.Ordinal, Revision: a.Revision}) && ok
+			ok = l.apply(Event{Kind: Added, Ordinal: a.Ordinal, Revision: a.Revision}) && ok
 		} else if pod := l.now.pods[a.Ordinal]; !pod.Terminating {
 			kind := rapid.SampledFrom([]Kind{Terminating, Gone}).Draw(l.t, "how deleted")
-			l.happens(Event{Kind: kind, Ordinal: a.Ordinal}) // NotFound is fine
+			l.apply(Event{Kind: kind, Ordinal: a.Ordinal}) // NotFound is fine
 		}
 	}
 	return ok
@@ -125,7 +125,7 @@ func (l *lagging) pod(kind Kind, by string, match func(Pod) bool) {
 		}
 	}
 	if len(fit) > 0 {
-		l.happens(Event{Kind: kind, Ordinal: rapid.SampledFrom(fit).Draw(l.t, "ordinal"), By: by})
+		l.apply(Event{Kind: kind, Ordinal: rapid.SampledFrom(fit).Draw(l.t, "ordinal"), By: by})
 	}
 }
 
@@ -137,7 +137,7 @@ func genSpec(t *rapid.T) Spec {
 		OnDelete:       rapid.IntRange(0, 7).Draw(t, "on delete") == 0,
 		Bare:           rapid.IntRange(0, 5).Draw(t, "bare") == 0,
 		Partition:      rapid.IntRange(0, 7).Draw(t, "partition"),
-		MaxUnavailable: intorpercent.Share{Value: rapid.IntRange(0, 4).Draw(t, "max unavailable")},
+		MaxUnavailable: intorpercent.IntOrPercent{Value: rapid.IntRange(0, 4).Draw(t, "max unavailable")},
 	}
 }
 
@@ -152,7 +152,7 @@ func TestCheckerAcceptsEveryLaggingController(t *testing.T) {
 		l := newLagging(t, rules, genSpec(t))
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {
 			if rapid.Bool().Draw(t, "pass") {
-				l.pass()
+				l.reconcile()
 			} else {
 				l.environment()
 			}

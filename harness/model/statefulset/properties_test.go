@@ -11,14 +11,14 @@ import (
 
 // shuffled runs an update in which pods go and become ready in any order, without lag.
 func shuffled(t *rapid.T, rules Rules, spec Spec) *World {
-	w := NewWorld(rules, spec, Old)
+	w := NewWorld(rules, spec, OldRevision)
 	w.Settle(never)
-	w.Deploy(New)
+	w.Deploy(NewRevision)
 	w.ResetTrace()
 	for w.Reconcile() || len(waiting(w)) > 0 {
 		if fit := waiting(w); len(fit) > 0 && rapid.Bool().Draw(t, "a pod moves") {
 			e := rapid.SampledFrom(fit).Draw(t, "which")
-			if err := w.Tell(e.Kind, e.Ordinal); err != nil {
+			if err := w.ApplyPodEvent(e.Kind, e.Ordinal); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -48,10 +48,10 @@ func TestEnvelopeHoldsInEveryOrder(t *testing.T) {
 		if got := trace.Deletions(); !slices.Equal(got, want.Deletions) {
 			t.Fatalf("deletions %v, want %v\n%s", got, want.Deletions, trace)
 		}
-		if got := trace.LeastReady(); got != want.LeastReady {
-			t.Fatalf("least ready %d, want %d\n%s", got, want.LeastReady, trace)
+		if got := trace.MinReady(); got != want.MinReady {
+			t.Fatalf("least ready %d, want %d\n%s", got, want.MinReady, trace)
 		}
-		canonical, err := Play(rules, Drill{Spec: spec})
+		canonical, err := Simulate(rules, UpdateScript{Spec: spec})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -80,7 +80,7 @@ func TestUndisturbedPhasesKeepTheirPromises(t *testing.T) {
 			t.Fatalf("disturbed\n%s", text(w.History()))
 		}
 		for _, p := range phases {
-			if broken := p.Broken(rules); len(broken) > 0 {
+			if broken := p.Violations(rules); len(broken) > 0 {
 				t.Fatalf("%v\n%s", broken, text(w.History()))
 			}
 		}
@@ -88,16 +88,16 @@ func TestUndisturbedPhasesKeepTheirPromises(t *testing.T) {
 }
 
 // Below the partition nothing is deleted for an update, whatever goes wrong.
-func TestPassSparesThePodsBelowThePartition(t *testing.T) {
+func TestReconcileSparesPodsBelowPartition(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rules, spec := genRules(t), genSpec(t)
 		spec.Bare = false
-		v := View{Set: Set{Spec: spec, Template: New, Current: Old}, Pods: map[int]Pod{}}
+		v := View{Set: Set{Spec: spec, Template: NewRevision, Current: OldRevision}, Pods: map[int]Pod{}}
 		for i := range 8 {
 			if rapid.IntRange(0, 4).Draw(t, "exists") > 0 {
 				ready := rapid.Bool().Draw(t, "ready")
 				v.Pods[spec.Start+i] = Pod{
-					Revision: rapid.SampledFrom([]string{Old, New, "v0"}).Draw(t, "revision"),
+					Revision: rapid.SampledFrom([]string{OldRevision, NewRevision, "v0"}).Draw(t, "revision"),
 					Ready:    ready, Available: ready && rapid.Bool().Draw(t, "available"),
 					Terminating: rapid.Bool().Draw(t, "terminating"),
 				}
@@ -119,9 +119,9 @@ func TestPassSparesThePodsBelowThePartition(t *testing.T) {
 
 // The checker rejects a history in which one action was altered.
 func TestCheckerRejectsChangedHistories(t *testing.T) {
-	w := NewWorld(RulesForGroup(Group134), Spec{Replicas: 4, Partition: 1}, Old)
+	w := NewWorld(RulesForGroup(Group134), Spec{Replicas: 4, Partition: 1}, OldRevision)
 	w.Settle(never)
-	w.Deploy(New)
+	w.Deploy(NewRevision)
 	w.Settle(never)
 	honest := w.History()
 	if err := Check(RulesForGroup(Group134), honest); err != nil {
@@ -130,7 +130,7 @@ func TestCheckerRejectsChangedHistories(t *testing.T) {
 	for name, lie := range map[string]func(e *Event) bool{
 		"another ordinal is deleted": func(e *Event) bool { e.Ordinal--; return e.Kind == Terminating },
 		"one below the partition":    func(e *Event) bool { e.Ordinal = 0; return e.Kind == Terminating },
-		"made at the old revision":   func(e *Event) bool { e.Revision = Old; return e.Kind == Added && e.Ordinal == 3 },
+		"made at the old revision":   func(e *Event) bool { e.Revision = OldRevision; return e.Kind == Added && e.Ordinal == 3 },
 		"made at a foreign revision": func(e *Event) bool { e.Revision = "v9"; return e.Kind == Added },
 		"made out of range":          func(e *Event) bool { e.Ordinal = 9; return e.Kind == Added },
 	} {
@@ -154,10 +154,10 @@ func TestCheckerRejectsChangedHistories(t *testing.T) {
 }
 
 // The checker rejects a history from a controller version that behaves differently.
-func TestCheckerTellsVersionsApart(t *testing.T) {
-	w := NewWorld(RulesForGroup(Group137), Spec{Replicas: 5, MaxUnavailable: intorpercent.Share{Value: 2}}, Old)
+func TestCheckerDistinguishesVersions(t *testing.T) {
+	w := NewWorld(RulesForGroup(Group137), Spec{Replicas: 5, MaxUnavailable: intorpercent.IntOrPercent{Value: 2}}, OldRevision)
 	w.Settle(never)
-	w.Deploy(New)
+	w.Deploy(NewRevision)
 	w.Settle(never)
 	if err := Check(RulesForGroup(Group134), w.History()); err == nil {
 		t.Error("two pods at once are accepted of 1.34")
@@ -167,13 +167,13 @@ func TestCheckerTellsVersionsApart(t *testing.T) {
 		t.Fatal(err)
 	}
 	last := phases[len(phases)-1]
-	if broken := last.Broken(RulesForGroup(Group134)); len(broken) != 1 || last.MostDown != 2 || last.LeastReady != 3 {
-		t.Errorf("broken %v, %d down, %d ready", broken, last.MostDown, last.LeastReady)
+	if broken := last.Violations(RulesForGroup(Group134)); len(broken) != 1 || last.MaxDown != 2 || last.MinReady != 3 {
+		t.Errorf("broken %v, %d down, %d ready", broken, last.MaxDown, last.MinReady)
 	}
 }
 
-func TestPlayRefusesAMoveThatCannotBe(t *testing.T) {
-	_, err := Play(RulesForGroup(Group137), Drill{Spec: Spec{Replicas: 1}, Then: []Move{DeletePod(7)}})
+func TestSimulateRejectsInvalidMove(t *testing.T) {
+	_, err := Simulate(RulesForGroup(Group137), UpdateScript{Spec: Spec{Replicas: 1}, Then: []SetMove{DeletePod(7)}})
 	if err == nil {
 		t.Error("a pod that is not there was deleted")
 	}

@@ -16,21 +16,21 @@ const (
 )
 
 // Reason explains why the controller takes an Action.
-type Why string
+type Reason string
 
 const (
 	// WhyMissing fills an empty ordinal. stateful_set_control.go:439
-	WhyMissing Why = "missing"
+	WhyMissing Reason = "missing"
 	// WhyFailed replaces a pod whose phase is final. stateful_set_control.go:429
-	WhyFailed Why = "failed"
+	WhyFailed Reason = "failed"
 	// WhyScaleDown removes a pod out of range. stateful_set_control.go:537
-	WhyScaleDown Why = "scale down"
+	WhyScaleDown Reason = "scale down"
 	// WhyUpdate removes the highest pod of an old revision.
 	// stateful_set_control.go:752, :899, :919
-	WhyUpdate Why = "update"
+	WhyUpdate Reason = "update"
 	// WhyBroken removes an unavailable pod of an old revision before the healthy ones.
 	// stateful_set_control.go:882
-	WhyBroken Why = "update of an unavailable pod"
+	WhyBroken Reason = "update of an unavailable pod"
 )
 
 // Action is one API call of the controller. A delete carries only the pod name, without a UID or
@@ -40,7 +40,7 @@ type Action struct {
 	Ordinal int
 	// Revision is the revision of the created pod, or of the deleted pod as the controller saw it.
 	Revision string
-	Why      Why
+	Why      Reason
 	// Batch orders the calls of a reconcile. Calls in one batch are concurrent, and a batch starts
 	// after the previous one succeeds. stateful_set_control.go:334
 	Batch int
@@ -55,10 +55,10 @@ func (a Action) String() string {
 }
 
 // ReconcileResult holds the actions and the status of one reconcile.
-type Pass struct {
+type ReconcileResult struct {
 	Actions []Action
 	// WaitingFor describes what blocks further progress, if anything.
-	Waits string
+	WaitingFor string
 	// Current and CurrentReplicas are the status fields that the reconcile writes.
 	Current         string
 	CurrentReplicas int
@@ -71,7 +71,7 @@ type slot struct {
 	exists  bool
 }
 
-type pass struct {
+type reconciler struct {
 	rules     Rules
 	set       Set
 	pods      map[int]Pod
@@ -79,13 +79,13 @@ type pass struct {
 	condemned []slot // out of range, descending
 	batch     int
 	updated   int // pods deleted for the update
-	out       Pass
+	out       ReconcileResult
 }
 
 // Reconcile creates missing pods, deletes pods out of range and then updates pods. It models
 // updateStatefulSet. stateful_set_control.go:564
-func (r Rules) Reconcile(v View) Pass {
-	p := &pass{rules: r, set: v.Set, pods: v.Pods}
+func (r Rules) Reconcile(v View) ReconcileResult {
+	p := &reconciler{rules: r, set: v.Set, pods: v.Pods}
 	p.sort()
 	first, second := p.fill, p.scaleDown
 	if r.ScalesDownFirst && !v.Set.Spec.ordered() {
@@ -99,7 +99,7 @@ func (r Rules) Reconcile(v View) Pass {
 }
 
 // sort splits the pods into replicas and condemned. stateful_set_control.go:604
-func (p *pass) sort() {
+func (p *reconciler) sort() {
 	spec := p.set.Spec
 	for ordinal := spec.Start; ordinal <= spec.end(); ordinal++ {
 		pod, ok := p.pods[ordinal]
@@ -115,20 +115,20 @@ func (p *pass) sort() {
 	}
 }
 
-func (p *pass) do(verb Verb, s slot, why Why, batch int) {
+func (p *reconciler) do(verb Verb, s slot, why Reason, batch int) {
 	p.out.Actions = append(p.out.Actions, Action{verb, s.ordinal, s.pod.Revision, why, batch})
 	p.batch = batch + 1
 }
 
 // wait records why the reconcile stops and returns false.
-func (p *pass) wait(format string, args ...any) bool {
-	p.out.Waits = fmt.Sprintf(format, args...)
+func (p *reconciler) wait(format string, args ...any) bool {
+	p.out.WaitingFor = fmt.Sprintf(format, args...)
 	return false
 }
 
 // fill creates missing pods. An OrderedReady set stops at the first unavailable pod, even if the
 // update would replace that pod. stateful_set_control.go:421, :690
-func (p *pass) fill() bool {
+func (p *reconciler) fill() bool {
 	ordered := p.set.Spec.ordered()
 	batches := p.batches(len(p.replicas))
 	for i, s := range p.replicas {
@@ -150,7 +150,7 @@ func (p *pass) fill() bool {
 // scaleDown deletes out-of-range pods, highest first. An OrderedReady set deletes one at a time,
 // and an unavailable pod only if it is the lowest such pod. With two of them it waits forever.
 // stateful_set_control.go:511, :720
-func (p *pass) scaleDown() bool {
+func (p *reconciler) scaleDown() bool {
 	if !p.set.Spec.ordered() {
 		batches := p.batches(len(p.condemned))
 		for i, s := range p.condemned {
@@ -166,7 +166,7 @@ func (p *pass) scaleDown() bool {
 	}
 	s, first := p.condemned[0], -1
 	for _, c := range p.condemned {
-		if p.rules.holdsUp(c.pod) {
+		if p.rules.blocksProgress(c.pod) {
 			first = c.ordinal
 		}
 	}
@@ -185,7 +185,7 @@ const maxBatch = 500
 
 // batches assigns n calls to slow-start batches of size 1, 2, 4 and so on. An OrderedReady set uses
 // batches of 1. stateful_set_control.go:334, :540
-func (p *pass) batches(n int) []int {
+func (p *reconciler) batches(n int) []int {
 	out := make([]int, 0, n)
 	for size, batch := 1, p.batch; len(out) < n; batch++ {
 		for range min(size, n-len(out)) {
@@ -201,7 +201,7 @@ func (p *pass) batches(n int) []int {
 // status counts the observed pods, minus those deleted for the update. It advances the current
 // revision once all pods are updated and ready, even if not yet available.
 // stateful_set_control.go:374, stateful_set_utils.go:645
-func (p *pass) status() {
+func (p *reconciler) status() {
 	updated, ready := 0, 0
 	p.out.Current = p.set.current()
 	for _, pod := range p.pods {

@@ -27,7 +27,7 @@ func Groups() []Group {
 }
 
 // groupStarts holds the first release of every group but the oldest.
-var begins = []string{"v1.34.0", "v1.34.2", "v1.35.0", "v1.35.4", "v1.37.0", "v1.38.0"}
+var groupStarts = []string{"v1.34.0", "v1.34.2", "v1.35.0", "v1.35.4", "v1.37.0", "v1.38.0"}
 
 // Rules has one field for each behaviour that differs between versions. Pass it by value, and
 // change a field to simulate a variant.
@@ -38,15 +38,15 @@ type Rules struct {
 	// WaitsForAvailability makes updates and scale-downs wait until a pod is available, not just
 	// ready. Updates of OrderedReady sets always did. stateful_set_control.go:748 (v1.34.2), :696
 	// (v1.33.4)
-	HeedsAvailability bool
+	WaitsForAvailability bool
 
 	// OmitsNullTimestamp leaves "creationTimestamp": null out of ControllerRevisions. apimachinery
 	// pkg/apis/meta/v1/types.go:188 (v0.34.0)
-	ShortRevisions bool
+	OmitsNullTimestamp bool
 
 	// ComparesSemantically reuses the last revision if its template is equivalent but serialized
 	// differently. See Restarts. stateful_set_control.go:234 (v1.37.2), :233 (v1.34.2)
-	ComparesMeaning bool
+	ComparesSemantically bool
 
 	// MaxUnavailable is the feature gate MaxUnavailableStatefulSet. Off, the API server
 	// drops the field and one pod at a time is updated.
@@ -82,11 +82,11 @@ func RulesForGroup(group Group) Rules {
 	if group == Group129 {
 		return rules
 	}
-	rules.HeedsAvailability, rules.ShortRevisions = true, true
+	rules.WaitsForAvailability, rules.OmitsNullTimestamp = true, true
 	if group == Group1340 {
 		return rules
 	}
-	rules.ComparesMeaning = true
+	rules.ComparesSemantically = true
 	switch group {
 	case Group134, Group1354:
 		return rules
@@ -105,14 +105,14 @@ func RulesForGroup(group Group) Rules {
 // RulesFor returns the rules of a release such as "v1.37.2". For an unreviewed release or a
 // non-release, it returns the nearest group and known is false.
 func RulesFor(version string) (rules Rules, known bool) {
-	group, known := k8sversion.Find(version, begins...)
+	group, known := k8sversion.FindGroup(version, groupStarts...)
 	return RulesForGroup(Groups()[group]), known
 }
 
 // Restarts reports whether a controller with these rules restarts the pods of an unchanged
 // StatefulSet whose revision was stored by a controller with the rules written (kubernetes#134773).
 func (r Rules) Restarts(written Rules) bool {
-	return !r.ComparesMeaning && r.ShortRevisions != written.ShortRevisions
+	return !r.ComparesSemantically && r.OmitsNullTimestamp != written.OmitsNullTimestamp
 }
 
 // ParseGroup returns the group of that name.

@@ -29,7 +29,7 @@ type Spec struct {
 	// pods, not ordinals. stateful_set_utils.go:538, stateful_set_control.go:882
 	Partition int `json:",omitempty"`
 	// MaxUnavailable defaults to 1 if it is 0. The API server rejects an explicit 0.
-	MaxUnavailable intorpercent.Share `json:",omitzero"`
+	MaxUnavailable intorpercent.IntOrPercent `json:",omitzero"`
 }
 
 func (s Spec) ordered() bool { return s.Policy != Parallel }
@@ -52,7 +52,7 @@ func (r Rules) MaxUnavailableOf(s Spec) int {
 	if !r.MaxUnavailable || s.Bare {
 		return 1
 	}
-	return max(1, s.MaxUnavailable.Of(s.Replicas-r.budgetStart(s), false))
+	return max(1, s.MaxUnavailable.Resolve(s.Replicas-r.budgetStart(s), false))
 }
 
 // budgetStart returns the index of the first pod that maxUnavailable applies to.
@@ -116,8 +116,8 @@ type Pod struct {
 func (p Pod) unavailable() bool { return !p.Available || p.Terminating }
 
 // blocksProgress reports whether an update or scale-down waits for the pod.
-func (r Rules) holdsUp(p Pod) bool {
-	if r.HeedsAvailability {
+func (r Rules) blocksProgress(p Pod) bool {
+	if r.WaitsForAvailability {
 		return p.unavailable()
 	}
 	return !p.Ready || p.Terminating

@@ -10,9 +10,9 @@ type Phase struct {
 	Deletions []int
 	// BelowPartition lists the deleted ordinals that the partition should protect.
 	BelowPartition []int
-	LeastReady     int
+	MinReady       int
 	// MaxDown is the highest number of pods that were deleted and not yet ready again.
-	MostDown int
+	MaxDown int
 	// Disturbed is true if something besides the update happened: a pod was or became unready,
 	// failed or was deleted by another client, or the replica count changed.
 	Disturbed bool
@@ -34,11 +34,11 @@ func Phases(history []Event) ([]Phase, error) {
 			return nil, fmt.Errorf("event %d: %s: there is no set yet", i+1, e)
 		}
 		phase := &out[len(out)-1]
-		phase.see(e, now, down)
+		phase.observe(e, now, down)
 		if err := now.apply(e); err != nil {
 			return nil, fmt.Errorf("event %d: %s: %w", i+1, e, err)
 		}
-		phase.LeastReady = min(phase.LeastReady, readyPods(now.pods))
+		phase.MinReady = min(phase.MinReady, readyPods(now.pods))
 	}
 	return out, nil
 }
@@ -47,10 +47,10 @@ func sameGoal(a, b Set) bool { return a.Spec == b.Spec && a.Template == b.Templa
 
 func begin(set Set, now snapshot) Phase {
 	ready := readyPods(now.pods)
-	return Phase{Set: set, LeastReady: ready, Disturbed: ready != set.Spec.Replicas || len(now.pods) != ready}
+	return Phase{Set: set, MinReady: ready, Disturbed: ready != set.Spec.Replicas || len(now.pods) != ready}
 }
 
-func (p *Phase) see(e Event, now snapshot, down map[int]bool) {
+func (p *Phase) observe(e Event, now snapshot, down map[int]bool) {
 	pod := now.pods[e.Ordinal]
 	switch verb, ok := now.call(e); {
 	case ok && verb == Delete:
@@ -59,7 +59,7 @@ func (p *Phase) see(e Event, now snapshot, down map[int]bool) {
 			p.BelowPartition = append(p.BelowPartition, e.Ordinal)
 		}
 		down[e.Ordinal] = true
-		p.MostDown = max(p.MostDown, len(down))
+		p.MaxDown = max(p.MaxDown, len(down))
 	case e.Kind == Ready:
 		delete(down, e.Ordinal)
 	case e.By != "", e.Kind == Unready, e.Kind == Failed:
@@ -70,7 +70,7 @@ func (p *Phase) see(e Event, now snapshot, down map[int]bool) {
 // Violations lists the rolling update guarantees that the phase breaks: deletion from the highest
 // ordinal down, no deletion below the partition, and at most maxUnavailable pods down. Order and
 // count are checked only if the phase is undisturbed; use a Checker otherwise.
-func (p Phase) Broken(rules Rules) []string {
+func (p Phase) Violations(rules Rules) []string {
 	var out []string
 	own := p.Deletions
 	if len(own) > 0 {
@@ -91,8 +91,8 @@ func (p Phase) Broken(rules Rules) []string {
 			out = append(out, fmt.Sprintf("%d was deleted after %d", own[i], own[i-1]))
 		}
 	}
-	if limit := rules.MaxUnavailableOf(p.Set.Spec); p.MostDown > limit {
-		out = append(out, fmt.Sprintf("%d pods were down, %d may be", p.MostDown, limit))
+	if limit := rules.MaxUnavailableOf(p.Set.Spec); p.MaxDown > limit {
+		out = append(out, fmt.Sprintf("%d pods were down, %d may be", p.MaxDown, limit))
 	}
 	return out
 }

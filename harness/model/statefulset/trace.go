@@ -11,7 +11,7 @@ import (
 type Row struct {
 	Event Event
 	// Why is the controller's reason, if the controller caused the event.
-	Why  Why
+	Why  Reason
 	Pods map[int]Pod
 }
 
@@ -21,7 +21,7 @@ type Trace struct {
 	Start Row
 	Rows  []Row
 	// WaitingFor describes what blocks the controller at the end, if anything.
-	Waits string
+	WaitingFor string
 	// Current is status.currentRevision at the end.
 	Current string
 }
@@ -66,12 +66,12 @@ func (t Trace) RevisionSequence(ordinal int) []string {
 }
 
 // MinReady returns the lowest number of ready, non-terminating pods.
-func (t Trace) LeastReady() int {
-	least := t.Start.ReadyPods()
+func (t Trace) MinReady() int {
+	minimum := t.Start.ReadyPods()
 	for _, r := range t.Rows {
-		least = min(least, r.ReadyPods())
+		minimum = min(minimum, r.ReadyPods())
 	}
-	return least
+	return minimum
 }
 
 // ReadyPods counts pods that are ready and not terminating.
@@ -115,8 +115,8 @@ func (t Trace) String() string {
 		b.WriteString(r.String())
 		b.WriteByte('\n')
 	}
-	if t.Waits != "" {
-		b.WriteString("waits for " + t.Waits + "\n")
+	if t.WaitingFor != "" {
+		b.WriteString("waits for " + t.WaitingFor + "\n")
 	}
 	return b.String()
 }

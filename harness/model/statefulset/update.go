@@ -2,14 +2,14 @@ package statefulset
 
 // update deletes old-revision pods from the highest ordinal down to the partition. Later reconciles
 // recreate them. stateful_set_control.go:732
-func (p *pass) update() {
+func (p *reconciler) update() {
 	if !p.rules.MaxUnavailable {
 		p.updateOne()
 		return
 	}
 	unavailable, broken := 0, 0
 	for _, s := range p.replicas[p.rules.budgetStart(p.set.Spec):] {
-		if p.rules.holdsUp(s.pod) {
+		if p.rules.blocksProgress(s.pod) {
 			unavailable++
 			if p.old(s) {
 				broken++
@@ -32,14 +32,14 @@ func (p *pass) update() {
 
 // updateOne deletes the highest old-revision pod, even an unavailable one, unless a higher pod is
 // unavailable. stateful_set_control.go:749
-func (p *pass) updateOne() {
+func (p *reconciler) updateOne() {
 	for i := len(p.replicas) - 1; i >= p.set.Spec.partition(); i-- {
 		s := p.replicas[i]
 		if p.old(s) {
 			p.delete(s, WhyUpdate)
 			return
 		}
-		if p.rules.holdsUp(s.pod) {
+		if p.rules.blocksProgress(s.pod) {
 			p.wait("ordinal %d to be available", s.ordinal)
 			return
 		}
@@ -48,7 +48,7 @@ func (p *pass) updateOne() {
 
 // updateDown deletes at most n pods that match, from the highest.
 // stateful_set_control.go:882, :899, :919
-func (p *pass) updateDown(why Why, n int, match func(slot) bool) {
+func (p *reconciler) updateDown(why Reason, n int, match func(slot) bool) {
 	for i := len(p.replicas) - 1; i >= p.set.Spec.partition() && n > 0; i-- {
 		if s := p.replicas[i]; match(s) {
 			p.delete(s, why)
@@ -58,9 +58,9 @@ func (p *pass) updateDown(why Why, n int, match func(slot) bool) {
 }
 
 // old reports whether the update still has to delete the pod.
-func (p *pass) old(s slot) bool { return s.pod.Revision != p.set.Template && !s.pod.Terminating }
+func (p *reconciler) old(s slot) bool { return s.pod.Revision != p.set.Template && !s.pod.Terminating }
 
-func (p *pass) delete(s slot, why Why) {
+func (p *reconciler) delete(s slot, why Reason) {
 	p.do(Delete, s, why, p.batch)
 	p.updated++
 }

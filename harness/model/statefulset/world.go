@@ -43,16 +43,16 @@ func (w *World) ResetTrace() {
 func (w *World) Trace() Trace {
 	t := w.trace
 	t.Rows = slices.Clone(t.Rows)
-	t.Waits = w.rules.Reconcile(w.view()).Waits
+	t.WaitingFor = w.rules.Reconcile(w.view()).WaitingFor
 	t.Current = w.set.current()
 	return t
 }
 
 func (w *World) view() View { return View{Set: w.set, Pods: w.now.pods} }
 
-func (w *World) row(e Event, why Why) Row { return Row{Event: e, Why: why, Pods: w.Pods()} }
+func (w *World) row(e Event, why Reason) Row { return Row{Event: e, Why: why, Pods: w.Pods()} }
 
-func (w *World) happens(e Event, why Why) error {
+func (w *World) applyEvent(e Event, why Reason) error {
 	if err := w.now.apply(e); err != nil {
 		return fmt.Errorf("%s: %w", e, err)
 	}
@@ -103,12 +103,12 @@ func (w *World) Upgrade(rules Rules) {
 
 // ApplyPodEvent changes a pod's state to Ready, Unready, Failed, Terminating (a manual delete) or
 // Gone.
-func (w *World) Tell(kind Kind, ordinal int) error {
+func (w *World) ApplyPodEvent(kind Kind, ordinal int) error {
 	e := Event{Kind: kind, Ordinal: ordinal}
 	if kind == Terminating {
 		e.By = "hand"
 	}
-	return w.happens(e, "")
+	return w.applyEvent(e, "")
 }
 
 // Reconcile runs the controller once and reports whether it changed anything.
@@ -119,7 +119,7 @@ func (w *World) Reconcile() bool {
 		if a.Verb == Delete {
 			e = Event{Kind: Terminating, Ordinal: a.Ordinal}
 		}
-		if err := w.happens(e, a.Why); err != nil {
+		if err := w.applyEvent(e, a.Why); err != nil {
 			panic("a pass over everything cannot fail: " + err.Error())
 		}
 	}
@@ -143,13 +143,13 @@ func (w *World) Settle(stuck func(ordinal int, revision string) bool) {
 func (w *World) step(stuck func(int, string) bool) bool {
 	for _, ordinal := range w.order {
 		if w.now.pods[ordinal].Terminating {
-			return w.Tell(Gone, ordinal) == nil
+			return w.ApplyPodEvent(Gone, ordinal) == nil
 		}
 	}
 	for _, ordinal := range w.order {
 		pod := w.now.pods[ordinal]
 		if !pod.Ready && !pod.Failed && !stuck(ordinal, pod.Revision) {
-			return w.Tell(Ready, ordinal) == nil
+			return w.ApplyPodEvent(Ready, ordinal) == nil
 		}
 	}
 	return false

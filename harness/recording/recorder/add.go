@@ -12,11 +12,11 @@ func (r *Recorder) AddSampler(s Sampler) { r.cfg.Samplers = append(r.cfg.Sampler
 
 // Observe records an externally measured record, such as a load client's, with the current time as
 // its receipt time.
-func (r *Recorder) Observe(f recording.Fact) { r.emit(f) }
+func (r *Recorder) Observe(f recording.Record) { r.emit(f) }
 
 // RunSampler runs a sampler until ctx ends or the recorder stops. Use it for targets that come and
 // go during a script, such as an istiod replica. Errors before the first success are not recorded.
-func (r *Recorder) Sample(ctx context.Context, s Sampler) {
+func (r *Recorder) RunSampler(ctx context.Context, s Sampler) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(r.ctx, cancel)()

@@ -31,13 +31,13 @@ var (
 // The events are split evenly over 500 ReplicaSets, 500 trimmed pods and 500 VirtualServices.
 func BenchmarkRecorder(b *testing.B) {
 	const events = 200_000
-	var wall, cpu, heap, size measure.Numbers
+	var wall, cpu, heap, size measure.Samples
 	for b.Loop() {
 		transport := newCannedTransport(events)
 		var file counter
-		grown, used := measure.Heap(), measure.CPU()
+		grown, used := measure.WatchHeap(), measure.CPUTime()
 		took := recordCanned(b, transport, &file)
-		cpu = append(cpu, events/(measure.CPU()-used).Seconds())
+		cpu = append(cpu, events/(measure.CPUTime()-used).Seconds())
 		wall = append(wall, events/took.Seconds())
 		heap = append(heap, grown())
 		size = append(size, float64(file.n.Load())/events)
@@ -86,7 +86,7 @@ func recordCanned(b *testing.B, transport *cannedTransport, file io.Writer) time
 func BenchmarkDecode(b *testing.B) {
 	const rounds, lines = 9, 2000
 	line := []byte(eventLine("MODIFIED", replicaSetBody(1, 1234)))
-	w := &watch{res: Resource{Trim: TrimObject}, live: newLive()}
+	w := &watch{res: Resource{Trim: TrimObject}, cache: newObjectCache()}
 	repeat := func(decode func() error) float64 {
 		begin := time.Now()
 		for range lines {
@@ -96,7 +96,7 @@ func BenchmarkDecode(b *testing.B) {
 		}
 		return float64(lines*len(line)) / 1e6 / time.Since(begin).Seconds()
 	}
-	var raw, maps, ratio measure.Numbers
+	var raw, maps, ratio measure.Samples
 	for b.Loop() {
 		for i := range rounds {
 			raw = append(raw, repeat(func() error { _, err := w.decode(line, 0); return err }))
@@ -150,7 +150,7 @@ func recordingOf(b *testing.B, n int) []byte {
 		if o.Body, err = trim(nil, []byte(body)); err != nil {
 			b.Fatal(err)
 		}
-		if err := w.Append(recording.Fact{T: int64(i) * 1e6, Object: &o}); err != nil {
+		if err := w.Append(recording.Record{T: int64(i) * 1e6, Object: &o}); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -197,10 +197,10 @@ func BenchmarkSeriesRead(b *testing.B) {
 func benchmarkRead(b *testing.B, read func(*recording.Reader) error) {
 	const rounds, facts = 5, 45_000
 	file := recordingOf(b, facts)
-	var wall, cpu, heap measure.Numbers
+	var wall, cpu, heap measure.Samples
 	for b.Loop() {
 		for range rounds {
-			grown, used, begin := measure.Heap(), measure.CPU(), time.Now()
+			grown, used, begin := measure.WatchHeap(), measure.CPUTime(), time.Now()
 			r, err := recording.NewReader(bytes.NewReader(file))
 			if err != nil {
 				b.Fatal(err)
@@ -210,7 +210,7 @@ func benchmarkRead(b *testing.B, read func(*recording.Reader) error) {
 			}
 			size := float64(r.Trailer().Bytes) / 1e6
 			wall = append(wall, size/time.Since(begin).Seconds())
-			cpu = append(cpu, size/(measure.CPU()-used).Seconds())
+			cpu = append(cpu, size/(measure.CPUTime()-used).Seconds())
 			heap = append(heap, grown())
 			r.Close()
 		}

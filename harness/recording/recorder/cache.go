@@ -13,34 +13,34 @@ import (
 )
 
 // ObjectState is one recorded version of an object. Callers must not modify its body.
-type State struct {
+type ObjectState struct {
 	// At is the receipt time since the base.
 	At time.Duration
 	recording.Object
 }
 
-func (s *State) key() string { return s.Namespace + "/" + s.Name }
+func (s *ObjectState) key() string { return s.Namespace + "/" + s.Name }
 
 // Wait returns the first matching state of an object of the resource (plural.group) in the
 // namespace ("" for all). It checks the current objects and then every received state, however
 // short-lived. Deleted objects are passed with their last body. match runs serially in the watch
 // loop and must be fast. The error is ErrNotRecorded, ErrStopped or that of ctx.
-func (r *Recorder) Wait(ctx context.Context, resource, namespace string, match func(State) bool) (State, error) {
+func (r *Recorder) Wait(ctx context.Context, resource, namespace string, match func(ObjectState) bool) (ObjectState, error) {
 	watches := r.find(resource)
 	if len(watches) == 0 {
-		return State{}, fmt.Errorf("%s: %w", resource, ErrNotRecorded)
+		return ObjectState{}, fmt.Errorf("%s: %w", resource, ErrNotRecorded)
 	}
-	wt := &waiter{found: make(chan State, 1)}
-	wt.match = func(s State) bool {
+	wt := &waiter{found: make(chan ObjectState, 1)}
+	wt.match = func(s ObjectState) bool {
 		return s.Change != "" && (namespace == "" || s.Namespace == namespace) && match(s)
 	}
 	for _, w := range watches {
-		defer w.live.forget(wt)
-		for _, s := range w.live.attach(wt) {
+		defer w.cache.forget(wt)
+		for _, s := range w.cache.attach(wt) {
 			wt.offer(s)
 		}
 	}
-	s, err := wt.wait(ctx, watches[0].live)
+	s, err := wt.wait(ctx, watches[0].cache)
 	if err != nil {
 		return s, fmt.Errorf("waiting for %s: %w", resource, err)
 	}
@@ -54,7 +54,7 @@ func (r *Recorder) WaitGone(ctx context.Context, resource, namespace, name strin
 		return fmt.Errorf("%s: %w", resource, ErrNotRecorded)
 	}
 	for _, w := range watches {
-		err := w.live.await(ctx, func() bool { return w.live.objects[namespace+"/"+name] == nil })
+		err := w.cache.await(ctx, func() bool { return w.cache.objects[namespace+"/"+name] == nil })
 		if err != nil {
 			return fmt.Errorf("waiting for the end of %s %s/%s: %w", resource, namespace, name, err)
 		}
@@ -65,7 +65,7 @@ func (r *Recorder) WaitGone(ctx context.Context, resource, namespace, name strin
 // Latest returns the last recorded body of an object that exists.
 func (r *Recorder) Latest(resource, namespace, name string) (json.RawMessage, bool) {
 	for _, w := range r.find(resource) {
-		if s, ok := w.live.get(namespace + "/" + name); ok {
+		if s, ok := w.cache.get(namespace + "/" + name); ok {
 			return s.Body, true
 		}
 	}
@@ -74,16 +74,16 @@ func (r *Recorder) Latest(resource, namespace, name string) (json.RawMessage, bo
 
 // Objects returns the latest state of each existing object of the resource in the namespace ("" for
 // all), sorted by namespace and name.
-func (r *Recorder) Objects(resource, namespace string) []State {
-	var out []State
+func (r *Recorder) Objects(resource, namespace string) []ObjectState {
+	var out []ObjectState
 	for _, w := range r.find(resource) {
-		for _, s := range w.live.all() {
+		for _, s := range w.cache.all() {
 			if namespace == "" || s.Namespace == namespace {
 				out = append(out, s)
 			}
 		}
 	}
-	slices.SortFunc(out, func(a, b State) int { return strings.Compare(a.key(), b.key()) })
+	slices.SortFunc(out, func(a, b ObjectState) int { return strings.Compare(a.key(), b.key()) })
 	return out
 }
 
@@ -104,7 +104,7 @@ func (r *Recorder) Sync(ctx context.Context, resources ...string) error {
 		}
 	}
 	for _, w := range watches {
-		if err := w.syncAgain(ctx); err != nil {
+		if err := w.syncWithRetry(ctx); err != nil {
 			return fmt.Errorf("catching up with %s: %w", w.name, err)
 		}
 	}
@@ -114,18 +114,18 @@ func (r *Recorder) Sync(ctx context.Context, resources ...string) error {
 // WatchRestartWaiter returns a function that waits until the resource's watches have been
 // re-established. The API server closes watches when it changes how it serves a resource. The
 // function's error is ErrStopped or that of its ctx.
-func (r *Recorder) Renewal(resource string) (func(context.Context) error, error) {
+func (r *Recorder) WatchRestartWaiter(resource string) (func(context.Context) error, error) {
 	watches := r.find(resource)
 	if len(watches) == 0 {
 		return nil, fmt.Errorf("%s: %w", resource, ErrNotRecorded)
 	}
 	before := make([]int, len(watches))
 	for i, w := range watches {
-		before[i] = w.live.established()
+		before[i] = w.cache.watchCount()
 	}
 	return func(ctx context.Context) error {
 		for i, w := range watches {
-			if err := w.live.await(ctx, func() bool { return w.live.streams > before[i] }); err != nil {
+			if err := w.cache.await(ctx, func() bool { return w.cache.streams > before[i] }); err != nil {
 				return err
 			}
 		}
@@ -145,13 +145,13 @@ func (r *Recorder) find(resource string) []*watch {
 
 // syncWithRetry retries sync while the server is unreachable, then waits for the resulting gap to
 // close.
-func (w *watch) syncAgain(ctx context.Context) error {
+func (w *watch) syncWithRetry(ctx context.Context) error {
 	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
 		err := w.sync(ctx)
 		switch {
 		case err == nil:
 			return w.awaitGapEnd(ctx)
-		case ctx.Err() != nil || refused(err) || w.live.isEnded():
+		case ctx.Err() != nil || isPermanent(err) || w.cache.isEnded():
 			return err
 		}
 		w.pause(ctx, backoff)
@@ -185,48 +185,48 @@ func (w *watch) sync(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	stale := w.live.stale(version, listed)
-	err = w.live.await(ctx, func() bool {
-		if w.live.reached >= version {
+	stale := w.cache.stale(version, listed)
+	err = w.cache.await(ctx, func() bool {
+		if w.cache.reached >= version {
 			return true
 		}
 		for len(stale) > 0 {
 			last := stale[len(stale)-1]
-			if o := w.live.objects[last]; o != nil && o.RV <= version {
+			if o := w.cache.objects[last]; o != nil && o.RV <= version {
 				return false
 			}
 			stale = stale[:len(stale)-1]
 		}
-		return w.live.reached >= newest
+		return w.cache.reached >= newest
 	})
 	if err == nil {
-		w.live.alive(begin)
+		w.cache.noteActivity(begin)
 	}
 	return err
 }
 
 // objectCache holds the latest received state of one resource's objects.
-type live struct {
-	mu      sync.Mutex
-	objects map[string]*State // by namespace/name
-	reached uint64            // highest resourceVersion received
-	streams int               // number of watches established so far
-	sign    time.Duration     // time of the last event, bookmark or Sync
-	waiters map[*waiter]bool
-	changed chan struct{} // non-nil while await is blocked; closed on any change
-	ended   chan struct{}
-	scratch []byte
+type objectCache struct {
+	mu           sync.Mutex
+	objects      map[string]*ObjectState // by namespace/name
+	reached      uint64                  // highest resourceVersion received
+	streams      int                     // number of watches established so far
+	lastActivity time.Duration           // time of the last event, bookmark or Sync
+	waiters      map[*waiter]bool
+	changed      chan struct{} // non-nil while await is blocked; closed on any change
+	ended        chan struct{}
+	scratch      []byte
 }
 
-func newLive() *live {
-	return &live{objects: map[string]*State{}, waiters: map[*waiter]bool{}, ended: make(chan struct{})}
+func newObjectCache() *objectCache {
+	return &objectCache{objects: map[string]*ObjectState{}, waiters: map[*waiter]bool{}, ended: make(chan struct{})}
 }
 
 // apply stores a state and offers it to the waiters. A state without a Change only advances the
 // resourceVersion.
-func (l *live) apply(s State) {
+func (l *objectCache) apply(s ObjectState) {
 	l.mu.Lock()
-	l.reached, l.sign = max(l.reached, s.RV), max(l.sign, s.At)
+	l.reached, l.lastActivity = max(l.reached, s.RV), max(l.lastActivity, s.At)
 	switch s.Change {
 	case "":
 	case recording.Deleted:
@@ -246,7 +246,7 @@ func (l *live) apply(s State) {
 }
 
 // wake unblocks all calls of await. The caller holds the lock.
-func (l *live) wake() {
+func (l *objectCache) wake() {
 	if l.changed != nil {
 		close(l.changed)
 		l.changed = nil
@@ -254,7 +254,7 @@ func (l *live) wake() {
 }
 
 // store overwrites the object's last state in place. The caller holds the lock.
-func (l *live) store(s State) {
+func (l *objectCache) store(s ObjectState) {
 	if o := l.find(s.Namespace, s.Name); o != nil {
 		*o = s
 		return
@@ -263,13 +263,13 @@ func (l *live) store(s State) {
 }
 
 // find looks up an object without allocating a key. The caller holds the lock.
-func (l *live) find(namespace, name string) *State {
+func (l *objectCache) find(namespace, name string) *ObjectState {
 	l.scratch = append(append(append(l.scratch[:0], namespace...), '/'), name...)
 	return l.objects[string(l.scratch)]
 }
 
 // names returns id's namespace and name, reusing the cached object's strings to avoid allocations.
-func (l *live) names(id identity) (namespace, name string) {
+func (l *objectCache) names(id identity) (namespace, name string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.scratch = id.key(l.scratch[:0])
@@ -279,16 +279,16 @@ func (l *live) names(id identity) (namespace, name string) {
 	return string(id.namespace), string(id.name)
 }
 
-func (l *live) get(key string) (State, bool) {
+func (l *objectCache) get(key string) (ObjectState, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if o := l.objects[key]; o != nil {
 		return *o, true
 	}
-	return State{}, false
+	return ObjectState{}, false
 }
 
-func (l *live) keys() map[string]bool {
+func (l *objectCache) keys() map[string]bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	out := make(map[string]bool, len(l.objects))
@@ -298,10 +298,10 @@ func (l *live) keys() map[string]bool {
 	return out
 }
 
-func (l *live) all() []State {
+func (l *objectCache) all() []ObjectState {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	out := make([]State, 0, len(l.objects))
+	out := make([]ObjectState, 0, len(l.objects))
 	for _, o := range l.objects {
 		out = append(out, *o)
 	}
@@ -310,7 +310,7 @@ func (l *live) all() []State {
 
 // stale returns the keys of cached objects that are missing from a list at the given version and
 // are not newer than it.
-func (l *live) stale(version uint64, listed map[string]bool) []string {
+func (l *objectCache) stale(version uint64, listed map[string]bool) []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var out []string
@@ -322,34 +322,34 @@ func (l *live) stale(version uint64, listed map[string]bool) []string {
 	return out
 }
 
-func (l *live) version() uint64 {
+func (l *objectCache) version() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.reached
 }
 
 // noteActivity records that the watch was known to work at the given time.
-func (l *live) alive(at time.Duration) {
+func (l *objectCache) noteActivity(at time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.sign = max(l.sign, at)
+	l.lastActivity = max(l.lastActivity, at)
 }
 
-func (l *live) lastSign() time.Duration {
+func (l *objectCache) lastActivityTime() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.sign
+	return l.lastActivity
 }
 
 // watchCount returns how many watches have been established.
-func (l *live) established() int {
+func (l *objectCache) watchCount() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.streams
 }
 
 // noteWatchStarted counts a newly established watch.
-func (l *live) stream() {
+func (l *objectCache) noteWatchStarted() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.streams++
@@ -357,9 +357,9 @@ func (l *live) stream() {
 }
 
 // end wakes all waiters because no more events will arrive.
-func (l *live) end() { close(l.ended) }
+func (l *objectCache) end() { close(l.ended) }
 
-func (l *live) isEnded() bool {
+func (l *objectCache) isEnded() bool {
 	select {
 	case <-l.ended:
 		return true
@@ -370,7 +370,7 @@ func (l *live) isEnded() bool {
 
 // await blocks until condition is true. It evaluates condition with the lock held, after every
 // change.
-func (l *live) await(ctx context.Context, condition func() bool) error {
+func (l *objectCache) await(ctx context.Context, condition func() bool) error {
 	for {
 		l.mu.Lock()
 		if condition() {
@@ -393,18 +393,18 @@ func (l *live) await(ctx context.Context, condition func() bool) error {
 }
 
 // attach atomically registers a waiter and returns the current objects, so that no state is missed.
-func (l *live) attach(wt *waiter) []State {
+func (l *objectCache) attach(wt *waiter) []ObjectState {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.waiters[wt] = true
-	out := make([]State, 0, len(l.objects))
+	out := make([]ObjectState, 0, len(l.objects))
 	for _, o := range l.objects {
 		out = append(out, *o)
 	}
 	return out
 }
 
-func (l *live) forget(wt *waiter) {
+func (l *objectCache) forget(wt *waiter) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.waiters, wt)
@@ -413,12 +413,12 @@ func (l *live) forget(wt *waiter) {
 // waiter waits for the first state that matches.
 type waiter struct {
 	mu    sync.Mutex
-	match func(State) bool
+	match func(ObjectState) bool
 	done  bool
-	found chan State
+	found chan ObjectState
 }
 
-func (wt *waiter) offer(s State) {
+func (wt *waiter) offer(s ObjectState) {
 	wt.mu.Lock()
 	defer wt.mu.Unlock()
 	if !wt.done && wt.match(s) {
@@ -427,13 +427,13 @@ func (wt *waiter) offer(s State) {
 	}
 }
 
-func (wt *waiter) wait(ctx context.Context, l *live) (State, error) {
+func (wt *waiter) wait(ctx context.Context, l *objectCache) (ObjectState, error) {
 	select {
 	case s := <-wt.found:
 		return s, nil
 	case <-l.ended:
-		return State{}, ErrStopped
+		return ObjectState{}, ErrStopped
 	case <-ctx.Done():
-		return State{}, context.Cause(ctx)
+		return ObjectState{}, context.Cause(ctx)
 	}
 }

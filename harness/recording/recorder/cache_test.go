@@ -10,12 +10,12 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-func holds(text string) func(State) bool {
-	return func(s State) bool { return bytes.Contains(s.Body, []byte(text)) }
+func holds(text string) func(ObjectState) bool {
+	return func(s ObjectState) bool { return bytes.Contains(s.Body, []byte(text)) }
 }
 
 // waiting runs a wait and returns once it is registered.
-func (g *rig) waiting(match func(State) bool) <-chan error {
+func (g *rig) waiting(match func(ObjectState) bool) <-chan error {
 	g.t.Helper()
 	done := make(chan error, 1)
 	go func() {
@@ -23,7 +23,7 @@ func (g *rig) waiting(match func(State) bool) <-chan error {
 		done <- err
 	}()
 	eventually(g.ctx, g.t, func() bool {
-		l := g.watches[0].live
+		l := g.watches[0].cache
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return len(l.waiters) > 0
@@ -57,7 +57,7 @@ func TestAWaiterMissesNoShortLivedState(t *testing.T) {
 func TestAWaiterIsOfferedDeletions(t *testing.T) {
 	g := startedRig(t)
 	g.api.set("a", "1")
-	done := g.waiting(func(s State) bool { return s.Change == recording.Deleted && s.Name == "a" })
+	done := g.waiting(func(s ObjectState) bool { return s.Change == recording.Deleted && s.Name == "a" })
 	g.api.remove("a")
 	if err := <-done; err != nil {
 		t.Error(err)
@@ -82,7 +82,7 @@ func TestAWaitEndsWithItsContextOrTheRecorder(t *testing.T) {
 	g := startedRig(t)
 	ctx, cancel := context.WithTimeout(g.ctx, 20*time.Millisecond)
 	defer cancel()
-	never := func(State) bool { return false }
+	never := func(ObjectState) bool { return false }
 	if _, err := g.Wait(ctx, "configmaps", "", never); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("after the context's end: %v", err)
 	}

@@ -34,7 +34,7 @@ type callRecorder struct {
 
 // RoundTrip implements http.RoundTripper.
 func (c *callRecorder) RoundTrip(req *http.Request) (*http.Response, error) {
-	if !writes(req.Method) {
+	if !isWrite(req.Method) {
 		return c.base.RoundTrip(req)
 	}
 	req, body, err := readRequest(req)
@@ -47,17 +47,17 @@ func (c *callRecorder) RoundTrip(req *http.Request) (*http.Response, error) {
 	if err == nil && resp.StatusCode != http.StatusSwitchingProtocols {
 		answer, err = readResponse(resp)
 	}
-	call := describe(req, c.prefix, body)
+	call := newPendingCall(req, c.prefix, body)
 	call.DurationNS = int64(c.r.now() - begin)
-	call.answer(resp, answer, err)
-	c.r.Call(call.Call)
+	call.setResponse(resp, answer, err)
+	c.r.RecordCall(call.APICall)
 	if err != nil {
 		return nil, err
 	}
 	return resp, nil
 }
 
-func writes(method string) bool {
+func isWrite(method string) bool {
 	switch method {
 	case http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete:
 		return true
@@ -91,11 +91,11 @@ func readResponse(resp *http.Response) ([]byte, error) {
 }
 
 // pendingCall is an API call record that is still being filled in.
-type call struct{ recording.Call }
+type pendingCall struct{ recording.APICall }
 
-func describe(req *http.Request, prefix string, body []byte) call {
-	c := call{recording.Call{Body: callBody(body)}}
-	c.Verb, c.Resource, c.Name = Asked(req, prefix)
+func newPendingCall(req *http.Request, prefix string, body []byte) pendingCall {
+	c := pendingCall{recording.APICall{Body: callBody(body)}}
+	c.Verb, c.Resource, c.Name = DescribeWrite(req, prefix)
 	if parsePath(strings.TrimPrefix(req.URL.Path, prefix)).name == "" && len(body) > 0 {
 		c.Name = strings.TrimPrefix(c.Name+nameIn(body), "/")
 	}
@@ -117,7 +117,7 @@ func ServerPath(config *rest.Config) string {
 
 // DescribeWrite returns a write request's verb, plural.group[/subresource] and namespace/name. The
 // name is empty if it appears only in the body. prefix is the result of ServerPath.
-func Asked(req *http.Request, prefix string) (verb, resource, name string) {
+func DescribeWrite(req *http.Request, prefix string) (verb, resource, name string) {
 	target := parsePath(strings.TrimPrefix(req.URL.Path, prefix))
 	switch req.Method {
 	case http.MethodPost:
@@ -136,7 +136,7 @@ func Asked(req *http.Request, prefix string) (verb, resource, name string) {
 }
 
 // setResponse stores the server's response or the transport error.
-func (c *call) answer(resp *http.Response, body []byte, err error) {
+func (c *pendingCall) setResponse(resp *http.Response, body []byte, err error) {
 	if err != nil {
 		c.Error = err.Error()
 		return
@@ -212,15 +212,15 @@ func callBody(body []byte) json.RawMessage {
 	case len(body) == 0:
 		return nil
 	case len(body) > maxCallBody, !json.Valid(body):
-		return note(body)
+		return sizePlaceholder(body)
 	}
 	if trimmed, err := TrimObject(nil, body); err == nil {
 		return trimmed
 	}
-	return note(body)
+	return sizePlaceholder(body)
 }
 
-func note(body []byte) json.RawMessage {
+func sizePlaceholder(body []byte) json.RawMessage {
 	return json.RawMessage(fmt.Sprintf("%q", fmt.Sprintf("%d bytes", len(body))))
 }
 
@@ -229,5 +229,5 @@ func validBody(body json.RawMessage) json.RawMessage {
 	if len(body) == 0 || json.Valid(body) {
 		return body
 	}
-	return note(body)
+	return sizePlaceholder(body)
 }

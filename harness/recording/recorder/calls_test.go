@@ -28,7 +28,7 @@ func (g *rig) do(rt http.RoundTripper, method, path, body string) (string, error
 	return string(answer), err
 }
 
-func TestOurWritesAreRecordedAndOurReadsAreNot(t *testing.T) {
+func TestOnlyWritesAreRecorded(t *testing.T) {
 	g := startedRig(t)
 	rt := g.RecordCalls(http.DefaultTransport)
 	const path = "/api/v1/namespaces/drill/configmaps"
@@ -48,7 +48,7 @@ func TestOurWritesAreRecordedAndOurReadsAreNot(t *testing.T) {
 		t.Error("the client was not told of the error")
 	}
 	got := g.finish()
-	calls := got.of(func(f recording.Fact) bool { return f.Call != nil })
+	calls := got.of(func(f recording.Record) bool { return f.Call != nil })
 	if len(calls) != 3 {
 		t.Fatalf("calls: %+v", calls)
 	}
@@ -70,7 +70,7 @@ type roundTrip func(*http.Request) (*http.Response, error)
 
 func (f roundTrip) RoundTrip(req *http.Request) (*http.Response, error) { return f(req) }
 
-func TestPathsNameWhatTheyWrite(t *testing.T) {
+func TestParsePath(t *testing.T) {
 	for path, want := range map[string]target{
 		"/api/v1/namespaces/n/pods/p":                                {"pods", "n", "p"},
 		"/api/v1/namespaces/n/pods/p/eviction":                       {"pods/eviction", "n", "p"},
@@ -97,40 +97,40 @@ func TestThePathOfTheServerIsNotTakenForAResource(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c := describe(req, ServerPath(&rest.Config{Host: server}), nil)
+		c := newPendingCall(req, ServerPath(&rest.Config{Host: server}), nil)
 		if c.Resource != "deployments.apps" || c.Name != "n/d" {
 			t.Errorf("%s: %+v", server, c)
 		}
 	}
 }
 
-func TestAGeneratedNameIsThatOfTheAnswer(t *testing.T) {
+func TestGeneratedNameComesFromResponse(t *testing.T) {
 	req, err := http.NewRequest("POST", "http://x/api/v1/namespaces/n/pods", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := describe(req, "", []byte(`{"metadata":{"generateName":"p-"}}`))
-	c.answer(&http.Response{StatusCode: 201}, fmt.Appendf(nil, `{"metadata":%s}`, metadata("p-x1", 7)), nil)
+	c := newPendingCall(req, "", []byte(`{"metadata":{"generateName":"p-"}}`))
+	c.setResponse(&http.Response{StatusCode: 201}, fmt.Appendf(nil, `{"metadata":%s}`, metadata("p-x1", 7)), nil)
 	if c.Name != "n/p-x1" || c.RV != 7 {
 		t.Errorf("%+v", c)
 	}
 }
 
 // A Failure status is recorded in full, regardless of the HTTP status code.
-func TestAFailureIsKept(t *testing.T) {
+func TestFailureStatusIsRecorded(t *testing.T) {
 	const refusal = `{"kind":"Status","apiVersion":"v1","metadata":{},"status":"Failure","message":"no","code":500}`
 	for _, c := range []struct {
 		code int
 		body string
-		want recording.Call
+		want recording.APICall
 	}{
-		{201, `{"kind":"Status","apiVersion":"v1","metadata":{},"status":"Success","code":201}`, recording.Call{Code: 201}},
-		{201, refusal, recording.Call{Code: 201, Error: "no", Failure: []byte(refusal)}},
-		{429, refusal, recording.Call{Code: 429, Error: "no", Failure: []byte(refusal)}},
-		{502, "<html>", recording.Call{Code: 502, Error: "Bad Gateway"}},
+		{201, `{"kind":"Status","apiVersion":"v1","metadata":{},"status":"Success","code":201}`, recording.APICall{Code: 201}},
+		{201, refusal, recording.APICall{Code: 201, Error: "no", Failure: []byte(refusal)}},
+		{429, refusal, recording.APICall{Code: 429, Error: "no", Failure: []byte(refusal)}},
+		{502, "<html>", recording.APICall{Code: 502, Error: "Bad Gateway"}},
 	} {
-		var got call
-		got.answer(&http.Response{StatusCode: c.code}, []byte(c.body), nil)
+		var got pendingCall
+		got.setResponse(&http.Response{StatusCode: c.code}, []byte(c.body), nil)
 		if got.Code != c.want.Code || got.Error != c.want.Error || string(got.Failure) != string(c.want.Failure) {
 			t.Errorf("%d with %s: %+v", c.code, c.body, got)
 		}

@@ -32,7 +32,7 @@ const writers = 16
 // realServer starts an embedded cluster and returns its client configuration.
 func realServer(tb testing.TB) *rest.Config {
 	tb.Helper()
-	dir := tier.Binaries(tb)
+	dir := tier.BinariesDir(tb)
 	c, err := embedded.Up(tb.Context(), embedded.Config{Root: tb.TempDir(), Binaries: embedded.BinariesIn(dir)})
 	if err != nil {
 		tb.Fatal(err)
@@ -48,9 +48,9 @@ func realServer(tb testing.TB) *rest.Config {
 }
 
 // This test writes to a real API server while the recorder's connection is broken twice a second.
-func TestCutWatchesLoseNothing(t *testing.T) {
+func TestInterruptedWatchesLoseNothing(t *testing.T) {
 	cfg := realServer(t)
-	cutter := &cutter{}
+	cutter := &connBreaker{}
 	cut := rest.CopyConfig(cfg)
 	cut.Dial = cutter.dial
 	const period = 4 * time.Second
@@ -74,7 +74,7 @@ func TestCutWatchesLoseNothing(t *testing.T) {
 func BenchmarkRealServer(b *testing.B) {
 	cfg := realServer(b)
 	const period = 10 * time.Second
-	var rate, heap measure.Numbers
+	var rate, heap measure.Samples
 	for b.Loop() {
 		got := recordWrites(b, cfg, cfg, period)
 		if gaps := got.facts.gaps(); len(gaps) > 0 {
@@ -89,7 +89,7 @@ func BenchmarkRealServer(b *testing.B) {
 }
 
 type recordedWrites struct {
-	facts  facts
+	facts  records
 	writes int
 	heapMB float64
 }
@@ -111,7 +111,7 @@ func recordWrites(tb testing.TB, write, record *rest.Config, period time.Duratio
 	if err != nil {
 		tb.Fatal(err)
 	}
-	grown := measure.Heap()
+	grown := measure.WatchHeap()
 	r, err := New(Config{Writer: w, REST: record, Base: base, Resources: []Resource{{GVR: configMaps, Namespace: namespace}}})
 	if err != nil {
 		tb.Fatal(err)
@@ -129,7 +129,7 @@ func recordWrites(tb testing.TB, write, record *rest.Config, period time.Duratio
 	if err != nil {
 		tb.Fatal(err)
 	}
-	out.facts = readFacts(tb, text)
+	out.facts = readRecords(tb, text)
 	tb.Logf("%d writes in %s, %d facts, %d gaps, %d bytes of recording", out.writes, period, len(out.facts), len(out.facts.gaps()), len(text))
 	if missing := missingVersions(out.facts, versions); missing > 0 || out.writes == 0 {
 		tb.Fatalf("%d of %d versions that writes returned are not in the recording", missing, out.writes)
@@ -137,7 +137,7 @@ func recordWrites(tb testing.TB, write, record *rest.Config, period time.Duratio
 	return out
 }
 
-func missingVersions(got facts, written map[uint64]bool) int {
+func missingVersions(got records, written map[uint64]bool) int {
 	recorded := map[uint64]bool{}
 	for _, f := range got {
 		if f.Object != nil {
@@ -154,12 +154,12 @@ func missingVersions(got facts, written map[uint64]bool) int {
 }
 
 // connBreaker dials connections and closes them periodically.
-type cutter struct {
+type connBreaker struct {
 	mu    sync.Mutex
 	conns []net.Conn
 }
 
-func (c *cutter) dial(ctx context.Context, network, address string) (net.Conn, error) {
+func (c *connBreaker) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, network, address)
 	if err == nil {
 		c.mu.Lock()
@@ -171,7 +171,7 @@ func (c *cutter) dial(ctx context.Context, network, address string) (net.Conn, e
 
 // run closes all connections twice a second. It ends on stop or after period, so that the recorder
 // can catch up.
-func (c *cutter) run(stop <-chan struct{}, period time.Duration) {
+func (c *connBreaker) run(stop <-chan struct{}, period time.Duration) {
 	tick := time.NewTicker(500 * time.Millisecond)
 	defer tick.Stop()
 	for range int(2 * period / time.Second) {

@@ -29,7 +29,7 @@ type fakeAPI struct {
 	rv        int
 	objects   map[string]string // by resource/namespace/name, as JSON
 	history   []fakeEvent
-	forgotten int           // versions up to this one cannot be resumed at
+	compacted int           // versions up to this one cannot be resumed at
 	changed   chan struct{} // closed at every change
 	epoch     int           // watches of an older epoch end
 	ending    fakeEnding    // how they end
@@ -109,11 +109,11 @@ func (f *fakeAPI) end(how fakeEnding) {
 }
 
 // compact discards the history, so that no watch can resume at a version up to now.
-func (f *fakeAPI) forget() {
+func (f *fakeAPI) compact() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.rv++
-	f.forgotten = f.rv
+	f.compacted = f.rv
 }
 
 func (f *fakeAPI) refuseAll(status int) {
@@ -137,7 +137,7 @@ func (f *fakeAPI) set(name, data string) int {
 		kind = "ADDED"
 	}
 	f.objects[key] = f.configMap(name, data)
-	f.happen(kind, f.objects[key])
+	f.addEvent(kind, f.objects[key])
 	return f.rv
 }
 
@@ -146,7 +146,7 @@ func (f *fakeAPI) remove(name string) int {
 	defer f.mu.Unlock()
 	f.rv++
 	delete(f.objects, "configmaps/drill/"+name)
-	f.happen("DELETED", f.configMap(name, "deleted"))
+	f.addEvent("DELETED", f.configMap(name, "deleted"))
 	return f.rv
 }
 
@@ -154,11 +154,11 @@ func (f *fakeAPI) bookmark() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.rv++
-	f.happen("BOOKMARK", fmt.Sprintf(`{"kind":"ConfigMap","apiVersion":"v1","metadata":{"resourceVersion":"%d","creationTimestamp":null}}`, f.rv))
+	f.addEvent("BOOKMARK", fmt.Sprintf(`{"kind":"ConfigMap","apiVersion":"v1","metadata":{"resourceVersion":"%d","creationTimestamp":null}}`, f.rv))
 	return f.rv
 }
 
-func (f *fakeAPI) happen(kind, object string) {
+func (f *fakeAPI) addEvent(kind, object string) {
 	f.history = append(f.history, fakeEvent{f.rv, "configmaps", eventLine(kind, object)})
 	f.notify()
 }
@@ -213,7 +213,7 @@ func (f *fakeAPI) list(w http.ResponseWriter, resource string) {
 func (f *fakeAPI) watch(w http.ResponseWriter, req *http.Request, resource string) {
 	from, _ := strconv.Atoi(req.URL.Query().Get("resourceVersion"))
 	f.mu.Lock()
-	if from < f.forgotten {
+	if from < f.compacted {
 		f.mu.Unlock()
 		refuseWith(w, http.StatusGone, "Expired")
 		return

@@ -12,19 +12,19 @@ import (
 
 // gap tracks an ongoing interruption of a watch.
 type gap struct {
-	mu   sync.Mutex
-	open bool
-	lost bool
-	over chan struct{} // closed when an open gap ends
+	mu     sync.Mutex
+	open   bool
+	lost   bool
+	closed chan struct{} // closed when an open gap ends
 	// lastActivity is the time of the last event, bookmark or Sync before the gap. brokeAt is when
 	// the end of the stream was noticed. orderly is true if the server ended it.
-	seen, broke time.Duration
-	orderly     bool
-	reason      string
+	lastActivity, brokeAt time.Duration
+	orderly               bool
+	reason                string
 }
 
 // markLossy notes that changes during the gap can no longer be retrieved.
-func (g *gap) lose() {
+func (g *gap) markLossy() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.lost = true
@@ -35,9 +35,9 @@ func (g *gap) lose() {
 // last activity.
 func (g *gap) from() time.Duration {
 	if g.orderly && !g.lost {
-		return g.broke
+		return g.brokeAt
 	}
-	return g.seen
+	return g.lastActivity
 }
 
 // pending returns a channel that is closed when the open gap ends, or nil if no gap is open.
@@ -47,7 +47,7 @@ func (g *gap) pending() <-chan struct{} {
 	if !g.open {
 		return nil
 	}
-	return g.over
+	return g.closed
 }
 
 // openGap begins a gap, or extends the one that is open.
@@ -61,9 +61,9 @@ func (w *watch) openGap(err error) {
 	if err == io.EOF {
 		reason = "the server closed the watch"
 	}
-	w.gap.open, w.gap.lost, w.gap.over = true, false, make(chan struct{})
-	w.gap.seen, w.gap.broke = w.live.lastSign(), w.r.now()
-	w.gap.orderly, w.gap.reason = orderly(err), reason
+	w.gap.open, w.gap.lost, w.gap.closed = true, false, make(chan struct{})
+	w.gap.lastActivity, w.gap.brokeAt = w.cache.lastActivityTime(), w.r.now()
+	w.gap.orderly, w.gap.reason = endedByServer(err), reason
 }
 
 // closeGap ends an open gap once the watch has caught up with a fresh list. Backlog events have
@@ -81,7 +81,7 @@ func (w *watch) closeGap(ctx context.Context) {
 
 // endGap closes a gap that is still open when the recorder stops, and marks it lossy.
 func (w *watch) endGap() {
-	w.gap.lose()
+	w.gap.markLossy()
 	w.writeGap("; it was still open when the recorder stopped")
 }
 
@@ -92,11 +92,11 @@ func (w *watch) writeGap(suffix string) {
 		return
 	}
 	w.gap.open = false
-	defer close(w.gap.over)
+	defer close(w.gap.closed)
 	if w.gap.lost && suffix == "" {
 		suffix = "; its version had expired and the resource was listed anew"
 	}
-	w.r.emit(recording.Fact{Gap: &recording.Gap{
+	w.r.emit(recording.Record{Gap: &recording.Gap{
 		Resource: w.name,
 		FromNS:   int64(w.gap.from()), ToNS: int64(w.r.now()),
 		Lossless: !w.gap.lost,

@@ -20,20 +20,20 @@ var memoryFields = map[string]string{
 // MemorySampler returns a sampler of a process's memory from /proc. The peak comes from the kernel,
 // so none is missed between samples. Like MetricsSampler, it emits only changed values. It works
 // only on Linux.
-func Memory(name string, interval time.Duration, pid int, labels map[string]string) Sampler {
+func MemorySampler(name string, interval time.Duration, pid int, labels map[string]string) Sampler {
 	last := map[string]float64{}
 	return Sampler{Name: name, Interval: interval, Sample: func(context.Context) ([]recording.Sample, error) {
 		text, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/status")
 		if err != nil {
 			return nil, fmt.Errorf("memory of process %d: %w", pid, err)
 		}
-		return memoryOf(string(text), labels, last)
+		return parseMemoryStatus(string(text), labels, last)
 	}}
 }
 
 // parseMemoryStatus parses /proc/PID/status and returns the changed values. A zombie process has
 // none of the fields.
-func memoryOf(status string, labels map[string]string, last map[string]float64) ([]recording.Sample, error) {
+func parseMemoryStatus(status string, labels map[string]string, last map[string]float64) ([]recording.Sample, error) {
 	var out []recording.Sample
 	for line := range strings.Lines(status) {
 		field, value, _ := strings.Cut(line, ":")

@@ -22,14 +22,14 @@ import (
 const maxMetrics = 64 << 20
 
 // MetricsEndpoint describes a Prometheus text endpoint and selects the metrics to sample.
-type Page struct {
+type MetricsEndpoint struct {
 	URL string
 	// HTTP is the client to use. nil means http.DefaultClient.
 	HTTP *http.Client
 	// Prefixes selects metrics by name prefix. Empty selects all.
 	Prefixes []string
 	// RequiredLabels selects only metrics that have these labels.
-	Only map[string]string
+	RequiredLabels map[string]string
 	// Buckets names the histograms whose buckets are sampled too.
 	Buckets []string
 	// Labels are added to every sample, for example to identify the replica.
@@ -42,8 +42,8 @@ type Page struct {
 //
 // The first scrape records every value and later ones only changes. A missing sample therefore
 // means "unchanged", unless the sampler logged an error.
-func Metrics(name string, interval time.Duration, page Page) Sampler {
-	m := &scraper{Page: page, last: map[string]float64{}}
+func MetricsSampler(name string, interval time.Duration, page MetricsEndpoint) Sampler {
+	m := &scraper{MetricsEndpoint: page, last: map[string]float64{}}
 	if m.HTTP == nil {
 		m.HTTP = http.DefaultClient
 	}
@@ -51,7 +51,7 @@ func Metrics(name string, interval time.Duration, page Page) Sampler {
 }
 
 type scraper struct {
-	Page
+	MetricsEndpoint
 	last map[string]float64
 }
 
@@ -66,8 +66,8 @@ func (m *scraper) sample(ctx context.Context) ([]recording.Sample, error) {
 			continue
 		}
 		for _, metric := range families[name].GetMetric() {
-			if m.among(metric) {
-				out = m.changed(out, name, metric)
+			if m.hasRequiredLabels(metric) {
+				out = m.appendChanged(out, name, metric)
 			}
 		}
 	}
@@ -102,18 +102,18 @@ func (m *scraper) selected(name string) bool {
 }
 
 // hasRequiredLabels reports whether a metric has all of RequiredLabels.
-func (m *scraper) among(metric *dto.Metric) bool {
+func (m *scraper) hasRequiredLabels(metric *dto.Metric) bool {
 	found := 0
 	for _, l := range metric.GetLabel() {
-		if want, ok := m.Only[l.GetName()]; ok && want == l.GetValue() {
+		if want, ok := m.RequiredLabels[l.GetName()]; ok && want == l.GetValue() {
 			found++
 		}
 	}
-	return found == len(m.Only)
+	return found == len(m.RequiredLabels)
 }
 
 // appendChanged appends the metric's values that differ from the previous scrape.
-func (m *scraper) changed(out []recording.Sample, name string, metric *dto.Metric) []recording.Sample {
+func (m *scraper) appendChanged(out []recording.Sample, name string, metric *dto.Metric) []recording.Sample {
 	labels, id := m.labelsOf(metric)
 	add := func(series string, value float64, le ...string) {
 		key, labels := series+id, labels

@@ -27,7 +27,7 @@ type queue struct {
 
 // ticket is a reserved position in the queue.
 type ticket struct {
-	fact recording.Fact
+	record recording.Record
 	// pending reaches zero once the record is complete.
 	pending sync.WaitGroup
 	// dropped is true if the ticket produced no record.
@@ -47,7 +47,7 @@ func (q *queue) take() *ticket {
 }
 
 func (t *ticket) keep(o *recording.Object) {
-	t.fact.Object = o
+	t.record.Object = o
 	t.pending.Done()
 }
 
@@ -66,7 +66,7 @@ func (q *queue) put(tickets ...*ticket) {
 	}
 	now := q.now()
 	for _, t := range tickets {
-		t.fact.T = int64(now)
+		t.record.T = int64(now)
 		select {
 		case q.tickets <- t:
 		default:
@@ -77,13 +77,13 @@ func (q *queue) put(tickets ...*ticket) {
 
 func (q *queue) stall(t *ticket) {
 	q.tickets <- t
-	late := q.now() - time.Duration(t.fact.T)
+	late := q.now() - time.Duration(t.record.T)
 	if late < stallLimit {
 		return
 	}
-	q.tickets <- &ticket{fact: recording.Fact{
-		T:    t.fact.T,
-		Late: &recording.Late{Sampler: "recorder", ByNS: int64(late)},
+	q.tickets <- &ticket{record: recording.Record{
+		T:    t.record.T,
+		Late: &recording.LateTick{Sampler: "recorder", ByNS: int64(late)},
 	}}
 }
 

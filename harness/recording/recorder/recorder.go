@@ -87,9 +87,9 @@ type Recorder struct {
 	stop    sync.Once
 	stopped chan struct{}
 
-	mu    sync.Mutex
-	err   error
-	signs map[string][]time.Duration // heartbeat times by component
+	mu         sync.Mutex
+	err        error
+	heartbeats map[string][]time.Duration // heartbeat times by component
 }
 
 // New validates cfg and returns a Recorder. It accepts steps, calls, logs and faults immediately;
@@ -109,7 +109,7 @@ func New(cfg Config) (*Recorder, error) {
 	if cfg.StartTimeout == 0 {
 		cfg.StartTimeout = defaultStartTimeout
 	}
-	r := &Recorder{cfg: cfg, clock: cfg.Clock, stopped: make(chan struct{}), signs: map[string][]time.Duration{}}
+	r := &Recorder{cfg: cfg, clock: cfg.Clock, stopped: make(chan struct{}), heartbeats: map[string][]time.Duration{}}
 	if err := r.addWatches(); err != nil {
 		return nil, err
 	}
@@ -200,27 +200,27 @@ func (r *Recorder) now() time.Duration { return r.clock.Now().Sub(r.cfg.Base) }
 
 // StepBegin records the start of a script step.
 func (r *Recorder) StepBegin(name string) {
-	r.emit(recording.Fact{Step: &recording.Step{Name: name, Phase: "begin"}})
+	r.emit(recording.Record{Step: &recording.StepEvent{Name: name, Phase: "begin"}})
 }
 
 // StepEnd records the end of a script step and how it ended.
 func (r *Recorder) StepEnd(name string, err error) {
-	step := &recording.Step{Name: name, Phase: "end"}
+	step := &recording.StepEvent{Name: name, Phase: "end"}
 	if err != nil {
 		step.Error = err.Error()
 	}
-	r.emit(recording.Fact{Step: step})
+	r.emit(recording.Record{Step: step})
 }
 
 // RecordCall records a write request by Reckon. Call it when the response arrives.
-func (r *Recorder) Call(c recording.Call) {
+func (r *Recorder) RecordCall(c recording.APICall) {
 	c.Body = validBody(c.Body)
-	r.emit(recording.Fact{Call: &c})
+	r.emit(recording.Record{Call: &c})
 }
 
 // RecordFault records a failure that invalidates the run.
-func (r *Recorder) Fault(what, detail string) {
-	r.emit(recording.Fact{Fault: &recording.Fault{What: what, Detail: detail}})
+func (r *Recorder) RecordFault(what, detail string) {
+	r.emit(recording.Record{Fault: &recording.Fault{What: what, Detail: detail}})
 }
 
 // LogLine returns a function that records lines of the component's log, truncated to 64 KiB.
@@ -232,22 +232,22 @@ func (r *Recorder) LogLineOf(component string, process int) func(line string) {
 		if len(line) > maxLogLine {
 			line = line[:maxLogLine]
 		}
-		r.emit(recording.Fact{Log: &recording.Log{Component: component, Process: process, Line: line}})
+		r.emit(recording.Record{Log: &recording.Log{Component: component, Process: process, Line: line}})
 	}
 }
 
 // emit enqueues records with a shared timestamp.
-func (r *Recorder) emit(facts ...recording.Fact) {
+func (r *Recorder) emit(facts ...recording.Record) {
 	tickets := make([]*ticket, 0, len(facts))
 	for _, f := range facts {
 		if f.Sample != nil && !finite(f.Sample.Value) {
 			continue // JSON cannot encode NaN or infinity
 		}
-		tickets = append(tickets, &ticket{fact: f})
+		tickets = append(tickets, &ticket{record: f})
 	}
 	r.queue.put(tickets...)
 	for _, t := range tickets {
-		r.sign(&t.fact)
+		r.noteHeartbeat(&t.record)
 	}
 }
 
@@ -259,7 +259,7 @@ func (r *Recorder) write() {
 	for t := range r.queue.tickets {
 		t.pending.Wait()
 		if !t.dropped {
-			r.fail(r.cfg.Writer.Append(t.fact))
+			r.fail(r.cfg.Writer.Append(t.record))
 		}
 	}
 	r.fail(r.cfg.Writer.Flush())

@@ -12,13 +12,13 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-func TestScriptFactsComeInOrderWithOneClock(t *testing.T) {
+func TestScriptRecordsAreInOrder(t *testing.T) {
 	g := startedRig(t)
 	g.StepBegin("upgrade")
 	g.LogLine("istiod")("ready")
-	g.Call(recording.Call{Verb: "patch", Body: []byte("not JSON")})
+	g.RecordCall(recording.APICall{Verb: "patch", Body: []byte("not JSON")})
 	g.StepEnd("upgrade", errors.New("no"))
-	g.Fault("istiod", "exit status 1")
+	g.RecordFault("istiod", "exit status 1")
 	got := g.close()
 	if len(got) != 5 || got[0].Step.Phase != "begin" || got[1].Log.Line != "ready" ||
 		string(got[2].Call.Body) != `"8 bytes"` || got[3].Step.Error != "no" || got[4].Fault.What != "istiod" {
@@ -26,7 +26,7 @@ func TestScriptFactsComeInOrderWithOneClock(t *testing.T) {
 	}
 }
 
-func TestFactsAfterStopAreDropped(t *testing.T) {
+func TestRecordsAfterStopAreDropped(t *testing.T) {
 	g := startedRig(t)
 	if err := g.Stop(g.ctx); err != nil {
 		t.Fatal(err)
@@ -37,7 +37,7 @@ func TestFactsAfterStopAreDropped(t *testing.T) {
 	}
 }
 
-func TestLongLogLinesAreCut(t *testing.T) {
+func TestLongLogLinesAreTruncated(t *testing.T) {
 	g := startedRig(t)
 	g.LogLine("istiod")(strings.Repeat("x", maxLogLine+1))
 	if got := g.close(); len(got[0].Log.Line) != maxLogLine {
@@ -79,7 +79,7 @@ func TestAFullDiskIsReportedOnce(t *testing.T) {
 	}
 }
 
-func TestAFileLacksAtMostItsLastSecond(t *testing.T) {
+func TestRecordingIsFlushedPeriodically(t *testing.T) {
 	g := startedRig(t)
 	g.StepBegin("a")
 	eventually(g.ctx, t, func() bool { return g.w.Facts() == 1 })
@@ -87,10 +87,10 @@ func TestAFileLacksAtMostItsLastSecond(t *testing.T) {
 	eventually(g.ctx, t, func() bool { return len(g.file.bytes()) > before })
 }
 
-func TestNumbersThatJSONLacksAreLeftOut(t *testing.T) {
+func TestNaNSamplesAreDropped(t *testing.T) {
 	g := startedRig(t)
-	g.emit(recording.Fact{Sample: &recording.Sample{Series: "x", Value: math.NaN()}},
-		recording.Fact{Sample: &recording.Sample{Series: "x", Value: 1}})
+	g.emit(recording.Record{Sample: &recording.Sample{Series: "x", Value: math.NaN()}},
+		recording.Record{Sample: &recording.Sample{Series: "x", Value: 1}})
 	if got := g.close(); len(got) != 1 {
 		t.Errorf("facts %+v", got)
 	}
@@ -126,7 +126,7 @@ func TestAStalledDiskIsRecordedAsLateness(t *testing.T) {
 		g.StepBegin("a")
 	}
 	g.file = &disk.buffer
-	late := g.close().of(func(f recording.Fact) bool { return f.Late != nil })
+	late := g.close().of(func(f recording.Record) bool { return f.Late != nil })
 	if len(late) == 0 || late[0].Late.Sampler != "recorder" {
 		t.Errorf("late: %+v", late)
 	}

@@ -56,7 +56,7 @@ func startedRig(t *testing.T, change ...func(*Config)) *rig {
 }
 
 // finish syncs, stops and reads the recording back.
-func (g *rig) finish() facts {
+func (g *rig) finish() records {
 	g.t.Helper()
 	if err := g.Sync(g.ctx); err != nil {
 		g.t.Fatal(err)
@@ -64,7 +64,7 @@ func (g *rig) finish() facts {
 	return g.close()
 }
 
-func (g *rig) close() facts {
+func (g *rig) close() records {
 	g.t.Helper()
 	if err := g.Stop(g.ctx); err != nil {
 		g.t.Fatal(err)
@@ -72,19 +72,19 @@ func (g *rig) close() facts {
 	if err := g.w.Close(int64(g.Now())); err != nil {
 		g.t.Fatal(err)
 	}
-	return readFacts(g.t, g.file.bytes())
+	return readRecords(g.t, g.file.bytes())
 }
 
-type facts []recording.Fact
+type records []recording.Record
 
-func readFacts(t testing.TB, file []byte) facts {
+func readRecords(t testing.TB, file []byte) records {
 	t.Helper()
 	r, err := recording.NewReader(bytes.NewReader(file))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	var out facts
+	var out records
 	for {
 		f, err := r.Next()
 		if errors.Is(err, io.EOF) {
@@ -101,7 +101,7 @@ func readFacts(t testing.TB, file []byte) facts {
 }
 
 // versions returns the resourceVersions of the records with the given change types, in order.
-func (f facts) versions(changes ...recording.Change) (out []int) {
+func (f records) versions(changes ...recording.Change) (out []int) {
 	for _, fact := range f {
 		for _, c := range changes {
 			if fact.Object != nil && fact.Object.Change == c {
@@ -112,7 +112,7 @@ func (f facts) versions(changes ...recording.Change) (out []int) {
 	return out
 }
 
-func (f facts) gaps() (out []recording.Gap) {
+func (f records) gaps() (out []recording.Gap) {
 	for _, fact := range f {
 		if fact.Gap != nil {
 			out = append(out, *fact.Gap)
@@ -121,7 +121,7 @@ func (f facts) gaps() (out []recording.Gap) {
 	return out
 }
 
-func (f facts) of(pick func(recording.Fact) bool) (out facts) {
+func (f records) of(pick func(recording.Record) bool) (out records) {
 	for _, fact := range f {
 		if pick(fact) {
 			out = append(out, fact)
@@ -131,7 +131,7 @@ func (f facts) of(pick func(recording.Fact) bool) (out facts) {
 }
 
 // onlyGap fails the test unless there is exactly one gap.
-func (f facts) onlyGap(t *testing.T) recording.Gap {
+func (f records) onlyGap(t *testing.T) recording.Gap {
 	t.Helper()
 	if len(f.gaps()) != 1 {
 		t.Fatalf("gaps: %+v, want one", f.gaps())

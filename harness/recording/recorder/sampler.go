@@ -38,7 +38,7 @@ func (r *Recorder) sample(ctx, startCtx context.Context, s Sampler, ready func(e
 			return
 		}
 		if late := r.clock.Now().Sub(next); late > s.Interval {
-			r.emit(recording.Fact{Late: &recording.Late{Sampler: s.Name, ByNS: int64(late)}})
+			r.emit(recording.Record{Late: &recording.LateTick{Sampler: s.Name, ByNS: int64(late)}})
 			next = next.Add(late / s.Interval * s.Interval)
 		}
 		if err := r.sampleOnce(ctx, s); err != nil && ctx.Err() == nil {
@@ -69,9 +69,9 @@ func (r *Recorder) sampleOnce(ctx context.Context, s Sampler) error {
 	if err != nil {
 		return err
 	}
-	facts := make([]recording.Fact, len(samples))
+	facts := make([]recording.Record, len(samples))
 	for i := range samples {
-		facts[i] = recording.Fact{Sample: &samples[i]}
+		facts[i] = recording.Record{Sample: &samples[i]}
 	}
 	r.emit(facts...)
 	return nil

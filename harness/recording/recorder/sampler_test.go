@@ -18,7 +18,7 @@ import (
 )
 
 // sampled runs a sampler for d of synctest's fake time and returns the records.
-func sampled(t *testing.T, s Sampler, d time.Duration) facts {
+func sampled(t *testing.T, s Sampler, d time.Duration) records {
 	t.Helper()
 	file := &buffer{}
 	w, err := recording.NewWriter(file, recording.Header{})
@@ -39,7 +39,7 @@ func sampled(t *testing.T, s Sampler, d time.Duration) facts {
 	if err := w.Close(0); err != nil {
 		t.Fatal(err)
 	}
-	return readFacts(t, file.bytes())
+	return readRecords(t, file.bytes())
 }
 
 func TestSamplesComeOnSchedule(t *testing.T) {
@@ -70,7 +70,7 @@ func TestALateTickIsRecordedAndMissedOnesAreLeftOut(t *testing.T) {
 			}
 			return []recording.Sample{{Series: "n", Value: float64(n)}}, nil
 		}}, 6100*time.Millisecond)
-		late := got.of(func(f recording.Fact) bool { return f.Late != nil })
+		late := got.of(func(f recording.Record) bool { return f.Late != nil })
 		if len(late) != 1 || late[0].Late.Sampler != "slow" || time.Duration(late[0].Late.ByNS) != 2500*time.Millisecond {
 			t.Fatalf("late: %+v", late)
 		}
@@ -140,7 +140,7 @@ func TestMetricsAreSampledInFullOnceAndThenByChange(t *testing.T) {
 		fmt.Fprintf(w, metricsPage, n.Add(1))
 	}))
 	defer srv.Close()
-	s := Metrics("app", time.Second, Page{URL: srv.URL, HTTP: srv.Client(), Prefixes: []string{"app_"}})
+	s := MetricsSampler("app", time.Second, MetricsEndpoint{URL: srv.URL, HTTP: srv.Client(), Prefixes: []string{"app_"}})
 	first, err := s.Sample(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -158,10 +158,10 @@ func TestMetricsAreSampledInFullOnceAndThenByChange(t *testing.T) {
 	}
 }
 
-func TestBucketsAndLabelsOfAPageAreSampledWhereTheyAreWanted(t *testing.T) {
+func TestMetricsBucketsAndExtraLabels(t *testing.T) {
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, metricsPage, 1) }))
 	defer srv.Close()
-	got, err := Metrics("app", time.Second, Page{
+	got, err := MetricsSampler("app", time.Second, MetricsEndpoint{
 		URL: srv.URL, HTTP: srv.Client(), Prefixes: []string{"app_seconds", "app_total"}, Buckets: []string{"app_seconds"}, Labels: map[string]string{"replica": "a"},
 	}).Sample(t.Context())
 	if err != nil {
@@ -180,13 +180,13 @@ func TestBucketsAndLabelsOfAPageAreSampledWhereTheyAreWanted(t *testing.T) {
 func TestOnlyMetricsWithTheLabelsAreSampled(t *testing.T) {
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, metricsPage, 1) }))
 	defer srv.Close()
-	got, err := Metrics("app", time.Second, Page{URL: srv.URL, HTTP: srv.Client(), Only: map[string]string{"kind": "b"}}).Sample(t.Context())
+	got, err := MetricsSampler("app", time.Second, MetricsEndpoint{URL: srv.URL, HTTP: srv.Client(), RequiredLabels: map[string]string{"kind": "b"}}).Sample(t.Context())
 	if want := []string{"app_total map[kind:b] 7"}; err != nil || !slices.Equal(describeSamples(got), want) {
 		t.Errorf("got %q, %v, want %q", describeSamples(got), err, want)
 	}
 }
 
-func TestWhatComesDuringARunIsSampledUntilItGoes(t *testing.T) {
+func TestRunSamplerStopsWithItsContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		file := &buffer{}
 		w, err := recording.NewWriter(file, recording.Header{})
@@ -203,7 +203,7 @@ func TestWhatComesDuringARunIsSampledUntilItGoes(t *testing.T) {
 		time.Sleep(time.Minute)
 		ctx, gone := context.WithCancel(t.Context())
 		n := 0
-		go r.Sample(ctx, Sampler{Name: "late comer", Interval: time.Second, Sample: func(context.Context) ([]recording.Sample, error) {
+		go r.RunSampler(ctx, Sampler{Name: "late comer", Interval: time.Second, Sample: func(context.Context) ([]recording.Sample, error) {
 			if n++; n < 3 {
 				return nil, errors.New("not there yet")
 			}
@@ -218,7 +218,7 @@ func TestWhatComesDuringARunIsSampledUntilItGoes(t *testing.T) {
 		if err := w.Close(0); err != nil {
 			t.Fatal(err)
 		}
-		got := readFacts(t, file.bytes())
+		got := readRecords(t, file.bytes())
 		if len(got) == 0 || got[0].At() < time.Minute || got[len(got)-1].At() > 65*time.Second {
 			t.Errorf("facts %+v", got)
 		}
@@ -237,13 +237,13 @@ func describeSamples(samples []recording.Sample) (out []string) {
 	return out
 }
 
-func TestAPageThatIsNoMetricsIsAnError(t *testing.T) {
+func TestInvalidMetricsResponseIsAnError(t *testing.T) {
 	for name, handler := range map[string]http.HandlerFunc{
 		"malformed": func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "app_total{ 1\n") },
 		"refused":   func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) },
 	} {
 		srv := httptest.NewServer(handler)
-		if _, err := Metrics("app", time.Second, Page{URL: srv.URL}).Sample(t.Context()); err == nil {
+		if _, err := MetricsSampler("app", time.Second, MetricsEndpoint{URL: srv.URL}).Sample(t.Context()); err == nil {
 			t.Errorf("%s: no error", name)
 		}
 		srv.Close()

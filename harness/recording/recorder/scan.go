@@ -11,7 +11,7 @@ var errJSON = errors.New("malformed JSON")
 
 // jsonIterator iterates over the members of a JSON object or the elements of an array, one level
 // deep, without decoding them. It only finds boundaries; recording.Writer validates.
-type items struct {
+type jsonIterator struct {
 	text        []byte
 	at          int
 	open        byte
@@ -23,17 +23,17 @@ type items struct {
 }
 
 // walk returns an iterator over an object or array. Other input yields errJSON.
-func walk(text []byte) items {
+func walk(text []byte) jsonIterator {
 	at := skipSpace(text, 0)
 	if at == len(text) || text[at] != '{' && text[at] != '[' {
-		return items{err: errJSON}
+		return jsonIterator{err: errJSON}
 	}
-	return items{text: text, at: at + 1, open: text[at], first: true}
+	return jsonIterator{text: text, at: at + 1, open: text[at], first: true}
 }
 
 // next moves to the next item. It returns false at the end and on malformed
 // text, which sets err.
-func (it *items) next() bool {
+func (it *jsonIterator) next() bool {
 	if it.done || it.err != nil {
 		return false
 	}
@@ -41,7 +41,7 @@ func (it *items) next() bool {
 	return !it.done && it.err == nil
 }
 
-func (it *items) step() error {
+func (it *jsonIterator) step() error {
 	at := skipSpace(it.text, it.at)
 	if at == len(it.text) {
 		return errJSON
@@ -72,7 +72,7 @@ func (it *items) step() error {
 }
 
 // member reads `"key":` and returns the index of the value.
-func (it *items) member(at int) (int, error) {
+func (it *jsonIterator) member(at int) (int, error) {
 	if at == len(it.text) || it.text[at] != '"' {
 		return 0, errJSON
 	}

@@ -20,51 +20,51 @@ func TrimPod(dst, object []byte) ([]byte, error) { return podRule.append(dst, ob
 // TrimUserObject trims an object that belongs to the user. It keeps managedFields, which identify
 // writers, and enough of the pod template to distinguish revisions. It drops environment values and
 // the rest of the pod spec.
-func TrimForeign(dst, object []byte) ([]byte, error) { return foreignRule.append(dst, object) }
+func TrimUserObject(dst, object []byte) ([]byte, error) { return userObjectRule.append(dst, object) }
 
 // trimRule selects the members of a JSON object to keep. A listed member with its own rule is
 // trimmed by that rule (each element, for an array). For the other members, listed is an allowlist
 // if keep is true and a denylist otherwise.
-type rule struct {
+type trimRule struct {
 	keep   bool
-	listed map[string]*rule
+	listed map[string]*trimRule
 }
 
 const lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 
 // The rules are never modified.
 var (
-	objectRule = drop(of{
-		"metadata": drop(of{"managedFields": nil, "annotations": drop(of{lastApplied: nil})}),
+	objectRule = drop(memberRules{
+		"metadata": drop(memberRules{"managedFields": nil, "annotations": drop(memberRules{lastApplied: nil})}),
 	})
-	foreignRule = drop(of{
-		"metadata": drop(of{"annotations": drop(of{lastApplied: nil})}),
-		"spec": drop(of{"template": drop(of{"spec": keep(of{
-			"containers": keep(of{"name": nil, "image": nil, "ports": nil}), "affinity": nil,
+	userObjectRule = drop(memberRules{
+		"metadata": drop(memberRules{"annotations": drop(memberRules{lastApplied: nil})}),
+		"spec": drop(memberRules{"template": drop(memberRules{"spec": keep(memberRules{
+			"containers": keep(memberRules{"name": nil, "image": nil, "ports": nil}), "affinity": nil,
 		})})}),
 	})
-	podRule = keep(of{
+	podRule = keep(memberRules{
 		"apiVersion": nil, "kind": nil,
-		"metadata": keep(of{
+		"metadata": keep(memberRules{
 			"name": nil, "namespace": nil, "uid": nil, "resourceVersion": nil, "generation": nil,
 			"labels": nil, "ownerReferences": nil, "finalizers": nil,
 			"creationTimestamp": nil, "deletionTimestamp": nil, "deletionGracePeriodSeconds": nil,
-			"annotations": drop(of{lastApplied: nil, "sidecar.istio.io/status": nil}),
+			"annotations": drop(memberRules{lastApplied: nil, "sidecar.istio.io/status": nil}),
 		}),
-		"spec": keep(of{"nodeName": nil, "readinessGates": nil}),
-		"status": keep(of{
+		"spec": keep(memberRules{"nodeName": nil, "readinessGates": nil}),
+		"status": keep(memberRules{
 			"phase": nil, "reason": nil, "conditions": nil, "podIP": nil, "startTime": nil,
-			"containerStatuses": keep(of{"name": nil, "ready": nil, "started": nil, "restartCount": nil}),
+			"containerStatuses": keep(memberRules{"name": nil, "ready": nil, "started": nil, "restartCount": nil}),
 		}),
 	})
 )
 
-type of = map[string]*rule
+type memberRules = map[string]*trimRule
 
-func keep(listed of) *rule { return &rule{keep: true, listed: listed} }
-func drop(listed of) *rule { return &rule{listed: listed} }
+func keep(listed memberRules) *trimRule { return &trimRule{keep: true, listed: listed} }
+func drop(listed memberRules) *trimRule { return &trimRule{listed: listed} }
 
-func (r *rule) append(dst, value []byte) ([]byte, error) {
+func (r *trimRule) append(dst, value []byte) ([]byte, error) {
 	value = value[skipSpace(value, 0):]
 	if len(value) == 0 {
 		return dst, errJSON
@@ -146,7 +146,7 @@ func (id identity) key(dst []byte) []byte {
 
 // splitEvent splits a watch event into its type and object. For the API server's usual layout it
 // does not scan the object, which Trim scans anyway.
-func event(line []byte) (kind, object []byte, err error) {
+func splitEvent(line []byte) (kind, object []byte, err error) {
 	line = bytes.TrimSpace(line)
 	if rest, ok := bytes.CutPrefix(line, []byte(`{"type":"`)); ok {
 		kind, object, ok = bytes.Cut(rest, []byte(`","object":`))
@@ -154,11 +154,11 @@ func event(line []byte) (kind, object []byte, err error) {
 			return kind, object, nil
 		}
 	}
-	return eventOfMembers(line)
+	return parseEvent(line)
 }
 
 // parseEvent parses a watch event with any whitespace and member order.
-func eventOfMembers(line []byte) (kind, object []byte, err error) {
+func parseEvent(line []byte) (kind, object []byte, err error) {
 	it := walk(line)
 	for it.next() && err == nil {
 		switch string(it.key) {

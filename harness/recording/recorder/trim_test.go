@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestManagedFieldsAreCutAndNothingElse(t *testing.T) {
+func TestTrimObjectRemovesManagedFields(t *testing.T) {
 	for in, want := range map[string]string{
 		`{"metadata":{"managedFields":[{"a":"}"}],"name":"x"},"data":{"managedFields":"stays"}}`: `{"metadata":{"name":"x"},"data":{"managedFields":"stays"}}`,
 		`{"metadata":{"name":"\"managedFields\":[","managedFields":[]}}`:                         `{"metadata":{"name":"\"managedFields\":["}}`,
@@ -26,12 +26,12 @@ func TestManagedFieldsAreCutAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestOfWhatIsSomebodysNoValuesAreKept(t *testing.T) {
+func TestTrimUserObjectDropsSecrets(t *testing.T) {
 	const in = `{"metadata":{"name":"x","managedFields":[1]},"spec":{"replicas":2,"template":{"metadata":{"labels":{"a":"b"}},"spec":{"volumes":[1],` +
 		`"containers":[{"name":"app","image":"i","env":[{"name":"T","value":"secret"}],"args":["secret"]}]}}},"status":{"phase":"Healthy"}}`
 	const want = `{"metadata":{"name":"x","managedFields":[1]},"spec":{"replicas":2,"template":{"metadata":{"labels":{"a":"b"}},"spec":{` +
 		`"containers":[{"name":"app","image":"i"}]}}},"status":{"phase":"Healthy"}}`
-	if got, err := TrimForeign(nil, []byte(in)); err != nil || string(got) != want {
+	if got, err := TrimUserObject(nil, []byte(in)); err != nil || string(got) != want {
 		t.Errorf("got %s, %v\nwant %s", got, err, want)
 	}
 }
@@ -44,7 +44,7 @@ func TestMalformedObjectsAreErrors(t *testing.T) {
 	}
 }
 
-func TestPodsKeepWhatReadinessIsJudgedBy(t *testing.T) {
+func TestTrimPodKeepsReadiness(t *testing.T) {
 	got, err := TrimPod(nil, []byte(podBody(7, 8)))
 	if err != nil {
 		t.Fatal(err)
@@ -99,7 +99,7 @@ func TestEventsAreReadHoweverTheyAreSpaced(t *testing.T) {
 		`{"type":"ADDED","object":{"a":{}}}` + "\n",
 		`{ "object" : {"a":{}} , "type" : "ADDED" }` + "\n",
 	} {
-		kind, object, err := event([]byte(in))
+		kind, object, err := splitEvent([]byte(in))
 		if err != nil || string(kind) != "ADDED" || string(object) != `{"a":{}}` {
 			t.Errorf("%s: %s, %s, %v", in, kind, object, err)
 		}
@@ -132,7 +132,7 @@ func FuzzTrim(f *testing.F) {
 		got, err := TrimObject(nil, object)
 		pod, podErr := TrimPod(nil, object)
 		_, _ = identify(object)
-		_, _, _ = event(object)
+		_, _, _ = splitEvent(object)
 		want := reference(object)
 		if want == nil {
 			return

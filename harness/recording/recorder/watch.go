@@ -24,21 +24,21 @@ const (
 )
 
 // errNoResponse means that the server did not respond to a watch request in time.
-var errNoAnswer = fmt.Errorf("the server did not answer within %s", openLimit)
+var errNoResponse = fmt.Errorf("the server did not answer within %s", openLimit)
 
 // watch records one resource. It lists, watches, resumes from the last resourceVersion after an
 // interruption, and relists when that version has expired.
 type watch struct {
-	r    *Recorder
-	srv  *server
-	res  Resource
-	name string
-	live *live
-	gap  gap
+	r     *Recorder
+	srv   *server
+	res   Resource
+	name  string
+	cache *objectCache
+	gap   gap
 
 	// Only the watch goroutine uses these fields.
-	scratch []byte
-	lasting bool // the current stream has delivered an event
+	scratch       []byte
+	receivedEvent bool // the current stream has delivered an event
 }
 
 func newWatch(r *Recorder, srv *server, res Resource) *watch {
@@ -48,13 +48,13 @@ func newWatch(r *Recorder, srv *server, res Resource) *watch {
 			res.Trim = TrimPod
 		}
 	}
-	return &watch{r: r, srv: srv, res: res, name: res.Name(), live: newLive()}
+	return &watch{r: r, srv: srv, res: res, name: res.Name(), cache: newObjectCache()}
 }
 
 // run records until ctx ends. It calls ready once, when the watch is established, has failed, or
 // startCtx has ended.
 func (w *watch) run(ctx, startCtx context.Context, ready func(error)) {
-	defer w.live.end()
+	defer w.cache.end()
 	defer w.endGap()
 	s, err := w.begin(ctx, startCtx)
 	if err != nil {
@@ -63,15 +63,15 @@ func (w *watch) run(ctx, startCtx context.Context, ready func(error)) {
 	}
 	ready(nil)
 	err = w.follow(ctx, s)
-	listed := !expired(err)
+	listed := !isExpired(err)
 	backoff := minBackoff
 	for ctx.Err() == nil {
 		err := w.resume(ctx, &listed)
-		if w.lasting {
+		if w.receivedEvent {
 			backoff = minBackoff
 		}
-		w.lasting = false
-		listed = listed && !expired(err)
+		w.receivedEvent = false
+		listed = listed && !isExpired(err)
 		w.pause(ctx, backoff)
 		backoff = min(2*backoff, maxBackoff)
 	}
@@ -87,7 +87,7 @@ func (w *watch) begin(ctx, startCtx context.Context) (*stream, error) {
 				return s, nil
 			}
 		}
-		if refused(err) || apierrors.IsNotFound(err) && try == unservedTries {
+		if isPermanent(err) || apierrors.IsNotFound(err) && try == unservedTries {
 			return nil, err
 		}
 		w.pause(startCtx, min(minBackoff<<min(try, 4), maxBackoff))
@@ -106,7 +106,7 @@ func (w *watch) resume(ctx context.Context, listed *bool) error {
 		}
 		*listed = true
 	}
-	openCtx, cancel := context.WithTimeoutCause(ctx, openLimit, errNoAnswer)
+	openCtx, cancel := context.WithTimeoutCause(ctx, openLimit, errNoResponse)
 	defer cancel()
 	s, err := w.open(ctx, openCtx)
 	if err != nil {
@@ -119,7 +119,7 @@ func (w *watch) resume(ctx context.Context, listed *bool) error {
 func (w *watch) open(ctx, openCtx context.Context) (*stream, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	detach := context.AfterFunc(openCtx, cancel)
-	s, err := w.srv.watch(ctx, w.res, w.live.version())
+	s, err := w.srv.watch(ctx, w.res, w.cache.version())
 	switch {
 	case err != nil && openCtx.Err() != nil:
 		err = context.Cause(openCtx)
@@ -132,7 +132,7 @@ func (w *watch) open(ctx, openCtx context.Context) (*stream, error) {
 		return nil, err
 	}
 	s.cancel = cancel
-	w.live.stream()
+	w.cache.noteWatchStarted()
 	return s, nil
 }
 
@@ -165,15 +165,15 @@ func (w *watch) receive(s *stream) error {
 		return err
 	}
 	t := w.r.queue.take()
-	state, err := w.decode(line, time.Duration(t.fact.T))
+	state, err := w.decode(line, time.Duration(t.record.T))
 	if err != nil || state.Change == "" {
 		t.drop()
 	} else {
 		t.keep(&state.Object)
 	}
 	if err == nil {
-		w.lasting = true
-		w.live.apply(state)
+		w.receivedEvent = true
+		w.cache.apply(state)
 	}
 	return err
 }
@@ -183,44 +183,44 @@ var changes = map[string]recording.Change{
 }
 
 // decode parses a watch event. A bookmark yields a state with a version and no Change.
-func (w *watch) decode(line []byte, at time.Duration) (State, error) {
-	kind, object, err := event(line)
+func (w *watch) decode(line []byte, at time.Duration) (ObjectState, error) {
+	kind, object, err := splitEvent(line)
 	if err != nil {
-		return State{}, err
+		return ObjectState{}, err
 	}
 	change := changes[string(kind)]
 	switch {
 	case string(kind) == "ERROR":
-		return State{}, statusError(500, object)
+		return ObjectState{}, statusError(500, object)
 	case change == "" && string(kind) != "BOOKMARK":
-		return State{}, fmt.Errorf("unknown event %q", kind)
+		return ObjectState{}, fmt.Errorf("unknown event %q", kind)
 	}
 	return w.state(change, object, at)
 }
 
 // state returns an ObjectState with a trimmed copy of object.
-func (w *watch) state(change recording.Change, object []byte, at time.Duration) (State, error) {
+func (w *watch) state(change recording.Change, object []byte, at time.Duration) (ObjectState, error) {
 	id, err := identify(object)
 	if err != nil {
-		return State{}, err
+		return ObjectState{}, err
 	}
-	state := State{At: at, Object: recording.Object{Change: change, Resource: w.name, RV: id.version}}
+	state := ObjectState{At: at, Object: recording.Object{Change: change, Resource: w.name, RV: id.version}}
 	if change == "" {
 		return state, nil
 	}
 	if w.scratch, err = w.res.Trim(w.scratch[:0], object); err != nil {
-		return State{}, err
+		return ObjectState{}, err
 	}
 	state.Body = bytes.Clone(w.scratch)
-	state.Namespace, state.Name = w.live.names(id)
+	state.Namespace, state.Name = w.cache.names(id)
 	return state, nil
 }
 
 // list records every object as Listed. On a relist it also records missing objects as Deleted, at
 // the list's resourceVersion because the real one is unknown.
 func (w *watch) list(ctx context.Context) error {
-	w.gap.lose()
-	var states []State
+	w.gap.markLossy()
+	var states []ObjectState
 	version, err := w.srv.list(ctx, w.res, acceptWhole, func(object []byte) error {
 		state, err := w.state(recording.Listed, object, 0)
 		states = append(states, state)
@@ -229,27 +229,27 @@ func (w *watch) list(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	gone := w.live.keys()
+	gone := w.cache.keys()
 	for _, state := range states {
 		delete(gone, state.key())
 		w.put(state)
 	}
 	for key := range gone {
-		if state, ok := w.live.get(key); ok {
+		if state, ok := w.cache.get(key); ok {
 			state.Change, state.RV = recording.Deleted, version
 			w.put(state)
 		}
 	}
-	w.live.apply(State{At: w.r.now(), Object: recording.Object{RV: version}})
+	w.cache.apply(ObjectState{At: w.r.now(), Object: recording.Object{RV: version}})
 	return nil
 }
 
 // put records a state that did not come from the stream.
-func (w *watch) put(state State) {
+func (w *watch) put(state ObjectState) {
 	t := w.r.queue.take()
-	state.At = time.Duration(t.fact.T)
+	state.At = time.Duration(t.record.T)
 	t.keep(&state.Object)
-	w.live.apply(state)
+	w.cache.apply(state)
 }
 
 func (w *watch) pause(ctx context.Context, d time.Duration) {
@@ -262,17 +262,17 @@ func (w *watch) pause(ctx context.Context, d time.Duration) {
 }
 
 // isExpired reports whether the watch's resourceVersion is too old to resume from.
-func expired(err error) bool { return apierrors.IsResourceExpired(err) || apierrors.IsGone(err) }
+func isExpired(err error) bool { return apierrors.IsResourceExpired(err) || apierrors.IsGone(err) }
 
 // isPermanent reports whether retrying cannot fix err.
-func refused(err error) bool {
+func isPermanent(err error) bool {
 	return apierrors.IsUnauthorized(err) || apierrors.IsForbidden(err) ||
 		apierrors.IsMethodNotSupported(err) || apierrors.IsBadRequest(err) || apierrors.IsNotAcceptable(err)
 }
 
 // endedByServer reports whether the server ended the stream, which proves that it worked until
 // then.
-func orderly(err error) bool {
+func endedByServer(err error) bool {
 	var status apierrors.APIStatus
 	return err == io.EOF || errors.As(err, &status)
 }

@@ -15,7 +15,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-func TestWhatIsThereIsListedAndWhatHappensFollows(t *testing.T) {
+func TestListThenWatch(t *testing.T) {
 	g := newRig(t)
 	old := g.api.set("old", "1")
 	if err := g.Start(g.ctx); err != nil {
@@ -41,7 +41,7 @@ func TestWhatIsThereIsListedAndWhatHappensFollows(t *testing.T) {
 	}
 }
 
-func TestEveryVersionIsThereAfterADrop(t *testing.T) {
+func TestNoVersionIsLostAfterADisconnect(t *testing.T) {
 	for name, how := range map[string]fakeEnding{"connection cut": cutOff, "closed by the server": endOfData} {
 		t.Run(name, func(t *testing.T) {
 			g := startedRig(t)
@@ -71,14 +71,14 @@ func TestEveryVersionIsThereAfterADrop(t *testing.T) {
 	}
 }
 
-func TestARenewalIsTheNextOneFromNowOn(t *testing.T) {
+func TestWatchRestartWaiterIgnoresEarlierRestarts(t *testing.T) {
 	g := startedRig(t)
 	g.api.end(endOfData)
 	g.api.awaitWatches(g.ctx, 2)
 	if err := g.Sync(g.ctx); err != nil {
 		t.Fatal(err)
 	}
-	renewed, err := g.Renewal("configmaps")
+	renewed, err := g.WatchRestartWaiter("configmaps")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,7 +91,7 @@ func TestARenewalIsTheNextOneFromNowOn(t *testing.T) {
 	if err := renewed(g.ctx); err != nil {
 		t.Error(err)
 	}
-	if _, err := g.Renewal("pods"); !errors.Is(err, ErrNotRecorded) {
+	if _, err := g.WatchRestartWaiter("pods"); !errors.Is(err, ErrNotRecorded) {
 		t.Errorf("renewal of what is not recorded: %v", err)
 	}
 	g.finish()
@@ -108,13 +108,13 @@ func TestALosslessGapCoversTheBacklog(t *testing.T) {
 	g.api.up()
 	got := g.finish()
 	gap := got.onlyGap(t)
-	late := got.of(func(f recording.Fact) bool { return f.Object != nil && int(f.Object.RV) == missed })
+	late := got.of(func(f recording.Record) bool { return f.Object != nil && int(f.Object.RV) == missed })
 	if len(late) != 1 || late[0].T < gap.FromNS || late[0].T > gap.ToNS {
 		t.Errorf("the missed change came at %+v, outside the gap %+v", late, gap)
 	}
 }
 
-func TestAnOrderlyEndIsTheBeginOfItsGap(t *testing.T) {
+func TestGapStartsWhenServerEndsWatch(t *testing.T) {
 	g := startedRig(t)
 	before := int64(g.Now())
 	g.api.end(endOfData)
@@ -124,7 +124,7 @@ func TestAnOrderlyEndIsTheBeginOfItsGap(t *testing.T) {
 	}
 }
 
-func TestALossyGapBeginsAtTheLastSignOfLife(t *testing.T) {
+func TestLossyGapStartsAtLastActivity(t *testing.T) {
 	g := startedRig(t)
 	g.api.set("a", "1")
 	before := int64(g.Now())
@@ -133,7 +133,7 @@ func TestALossyGapBeginsAtTheLastSignOfLife(t *testing.T) {
 	}
 	after := int64(g.Now())
 	g.api.down()
-	g.api.forget()
+	g.api.compact()
 	g.api.up()
 	g.api.awaitWatches(g.ctx, 2) // without changes, Sync would return before the disconnect is noticed
 	if gap := g.finish().onlyGap(t); gap.Lossless || gap.FromNS < before || gap.FromNS > after {
@@ -141,7 +141,7 @@ func TestALossyGapBeginsAtTheLastSignOfLife(t *testing.T) {
 	}
 }
 
-func TestAnExpiredVersionIsListedAnewAndItsGapIsLossy(t *testing.T) {
+func TestExpiredVersionRelistsWithLossyGap(t *testing.T) {
 	g := newRig(t)
 	g.api.set("stays", "1")
 	g.api.set("goes", "1")
@@ -152,7 +152,7 @@ func TestAnExpiredVersionIsListedAnewAndItsGapIsLossy(t *testing.T) {
 	g.api.set("stays", "2")
 	g.api.remove("goes")
 	last := g.api.set("new", "1")
-	g.api.forget()
+	g.api.compact()
 	g.api.up()
 	got := g.finish()
 	if gap := got.onlyGap(t); gap.Lossless || !strings.Contains(gap.Reason, "listed anew") {
@@ -161,13 +161,13 @@ func TestAnExpiredVersionIsListedAnewAndItsGapIsLossy(t *testing.T) {
 	if v := got.versions(recording.Listed); !slices.Contains(v, last) {
 		t.Errorf("listed %v, without %d", v, last)
 	}
-	deleted := got.of(func(f recording.Fact) bool { return f.Object != nil && f.Object.Change == recording.Deleted })
+	deleted := got.of(func(f recording.Record) bool { return f.Object != nil && f.Object.Change == recording.Deleted })
 	if len(deleted) != 1 || deleted[0].Object.Name != "goes" || int(deleted[0].Object.RV) <= last {
 		t.Errorf("deletions noticed: %+v", deleted)
 	}
 }
 
-func TestAnErrorEventWith410ListsAnew(t *testing.T) {
+func TestErrorEvent410Relists(t *testing.T) {
 	g := startedRig(t)
 	g.api.set("a", "1")
 	if err := g.Sync(g.ctx); err != nil {
@@ -184,7 +184,7 @@ func TestAnErrorEventWith410ListsAnew(t *testing.T) {
 	}
 }
 
-func TestAServerThatIsDownForTwoSecondsCostsNothing(t *testing.T) {
+func TestShortOutageLosesNothing(t *testing.T) {
 	g := startedRig(t)
 	want := []int{g.api.set("a", "1")}
 	g.api.down()
@@ -204,7 +204,7 @@ func TestAServerThatIsDownForTwoSecondsCostsNothing(t *testing.T) {
 	}
 }
 
-func TestARefusingServerIsAskedAgainWithoutABusyLoop(t *testing.T) {
+func TestRetriesBackOff(t *testing.T) {
 	g := startedRig(t)
 	g.api.refuseAll(503)
 	g.api.end(endOfData)
@@ -223,10 +223,10 @@ func TestARefusingServerIsAskedAgainWithoutABusyLoop(t *testing.T) {
 func TestBookmarksMoveTheVersionAndAreNotRecorded(t *testing.T) {
 	g := startedRig(t)
 	last := g.api.bookmark()
-	eventually(g.ctx, t, func() bool { return int(g.watches[0].live.version()) == last })
+	eventually(g.ctx, t, func() bool { return int(g.watches[0].cache.version()) == last })
 	// The watch resumes even though everything before the bookmark is compacted.
 	g.api.mu.Lock()
-	g.api.forgotten = last
+	g.api.compacted = last
 	g.api.mu.Unlock()
 	g.api.end(cutOff)
 	g.api.awaitWatches(g.ctx, 2)
@@ -274,7 +274,7 @@ func TestTheEndOfTheContextEndsTheWatches(t *testing.T) {
 		t.Fatal(err)
 	}
 	cancel()
-	_, err := g.Wait(g.ctx, "configmaps", "drill", func(State) bool { return true })
+	_, err := g.Wait(g.ctx, "configmaps", "drill", func(ObjectState) bool { return true })
 	if !errors.Is(err, ErrStopped) {
 		t.Errorf("Wait: %v", err)
 	}
@@ -310,7 +310,7 @@ func TestEventsReceivedBeforeStopAreWritten(t *testing.T) {
 	}
 }
 
-func TestADeletionIsPartOfSync(t *testing.T) {
+func TestSyncWaitsForDeletions(t *testing.T) {
 	g := newRig(t)
 	g.api.set("a", "1")
 	if err := g.Start(g.ctx); err != nil {

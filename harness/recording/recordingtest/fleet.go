@@ -8,28 +8,28 @@ import (
 
 // ConnectionEvents builds proxy and replica records for tests and fills in connection ages. Each
 // record's receipt time equals its event time.
-type Fleet struct {
-	Facts []recording.Fact
+type ConnectionEvents struct {
+	Facts []recording.Record
 
 	since   map[string]time.Duration
 	replica map[string]string
 }
 
 // NewConnectionEvents returns an empty builder.
-func NewFleet() *Fleet {
-	return &Fleet{since: map[string]time.Duration{}, replica: map[string]string{}}
+func NewConnectionEvents() *ConnectionEvents {
+	return &ConnectionEvents{since: map[string]time.Duration{}, replica: map[string]string{}}
 }
 
 // Begin starts proxies.
-func (f *Fleet) Begin(at time.Duration, proxies ...string) *Fleet {
+func (f *ConnectionEvents) Begin(at time.Duration, proxies ...string) *ConnectionEvents {
 	for _, proxy := range proxies {
-		f.add(at, recording.Connection{Event: recording.Begun, Proxy: proxy})
+		f.add(at, recording.Connection{Event: recording.ProxyStarted, Proxy: proxy})
 	}
 	return f
 }
 
 // Connect connects proxies to a replica.
-func (f *Fleet) Connect(at time.Duration, replica string, proxies ...string) *Fleet {
+func (f *ConnectionEvents) Connect(at time.Duration, replica string, proxies ...string) *ConnectionEvents {
 	for _, proxy := range proxies {
 		f.add(at, recording.Connection{Event: recording.Connected, Proxy: proxy, Replica: replica})
 		f.since[proxy], f.replica[proxy] = at, replica
@@ -38,20 +38,20 @@ func (f *Fleet) Connect(at time.Duration, replica string, proxies ...string) *Fl
 }
 
 // GoAway sends a GOAWAY to proxies.
-func (f *Fleet) GoAway(at time.Duration, proxies ...string) *Fleet {
-	return f.ofOpen(at, recording.Connection{Event: recording.GoAway}, proxies)
+func (f *ConnectionEvents) GoAway(at time.Duration, proxies ...string) *ConnectionEvents {
+	return f.addForConnected(at, recording.Connection{Event: recording.GoAway}, proxies)
 }
 
 // Close closes the proxies' connections with a gRPC code. An empty code means that the proxy closed
 // it.
-func (f *Fleet) Close(at time.Duration, code string, proxies ...string) *Fleet {
-	f.ofOpen(at, recording.Connection{Event: recording.Closed, Code: code}, proxies)
+func (f *ConnectionEvents) Close(at time.Duration, code string, proxies ...string) *ConnectionEvents {
+	f.addForConnected(at, recording.Connection{Event: recording.Closed, Code: code}, proxies)
 	f.forget(proxies)
 	return f
 }
 
 // Reject adds a rejected connection attempt for each proxy.
-func (f *Fleet) Reject(at time.Duration, code string, proxies ...string) *Fleet {
+func (f *ConnectionEvents) Reject(at time.Duration, code string, proxies ...string) *ConnectionEvents {
 	for _, proxy := range proxies {
 		f.add(at, recording.Connection{Event: recording.Rejected, Proxy: proxy, Code: code})
 	}
@@ -59,21 +59,21 @@ func (f *Fleet) Reject(at time.Duration, code string, proxies ...string) *Fleet 
 }
 
 // Leave stops proxies.
-func (f *Fleet) Leave(at time.Duration, proxies ...string) *Fleet {
-	f.ofOpen(at, recording.Connection{Event: recording.Left}, proxies)
+func (f *ConnectionEvents) Leave(at time.Duration, proxies ...string) *ConnectionEvents {
+	f.addForConnected(at, recording.Connection{Event: recording.ProxyStopped}, proxies)
 	f.forget(proxies)
 	return f
 }
 
 // Replica adds a lifecycle event for each named istiod replica.
-func (f *Fleet) Replica(at time.Duration, event recording.ReplicaEvent, names ...string) *Fleet {
+func (f *ConnectionEvents) Replica(at time.Duration, event recording.ReplicaEvent, names ...string) *ConnectionEvents {
 	for _, name := range names {
-		f.Facts = append(f.Facts, recording.Fact{T: int64(at), Replica: &recording.Replica{Name: name, Event: event, AtNS: int64(at)}})
+		f.Facts = append(f.Facts, recording.Record{T: int64(at), Replica: &recording.Replica{Name: name, Event: event, AtNS: int64(at)}})
 	}
 	return f
 }
 
-func (f *Fleet) ofOpen(at time.Duration, e recording.Connection, proxies []string) *Fleet {
+func (f *ConnectionEvents) addForConnected(at time.Duration, e recording.Connection, proxies []string) *ConnectionEvents {
 	for _, proxy := range proxies {
 		e.Proxy, e.Replica, e.AgeNS = proxy, f.replica[proxy], 0
 		if since, open := f.since[proxy]; open {
@@ -84,14 +84,14 @@ func (f *Fleet) ofOpen(at time.Duration, e recording.Connection, proxies []strin
 	return f
 }
 
-func (f *Fleet) forget(proxies []string) {
+func (f *ConnectionEvents) forget(proxies []string) {
 	for _, proxy := range proxies {
 		delete(f.since, proxy)
 		delete(f.replica, proxy)
 	}
 }
 
-func (f *Fleet) add(at time.Duration, e recording.Connection) {
+func (f *ConnectionEvents) add(at time.Duration, e recording.Connection) {
 	e.AtNS = int64(at)
-	f.Facts = append(f.Facts, recording.Fact{T: int64(at), Connection: &e})
+	f.Facts = append(f.Facts, recording.Record{T: int64(at), Connection: &e})
 }

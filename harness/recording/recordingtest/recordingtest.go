@@ -11,7 +11,7 @@ import (
 
 // NewReader writes the records to an in-memory recording of length end and opens it. The reader is
 // closed when the test ends.
-func Of(t testing.TB, end time.Duration, facts ...recording.Fact) *recording.Reader {
+func NewReader(t testing.TB, end time.Duration, facts ...recording.Record) *recording.Reader {
 	t.Helper()
 	var file bytes.Buffer
 	w, err := recording.NewWriter(&file, recording.Header{})

@@ -24,8 +24,10 @@ func BenchmarkSums(b *testing.B) {
 	var defs []series.Definition
 	for _, version := range []string{"v1", "v2"} {
 		for state, counts := range map[string]func(*series.View) bool{
-			"live":    func(v *series.View) bool { return v.Metadata.DeletionTimestamp == "" },
-			"ready":   func(v *series.View) bool { return v.Metadata.DeletionTimestamp == "" && v.Is("Ready", "True") },
+			"live": func(v *series.View) bool { return v.Metadata.DeletionTimestamp == "" },
+			"ready": func(v *series.View) bool {
+				return v.Metadata.DeletionTimestamp == "" && v.HasCondition("Ready", "True")
+			},
 			"leaving": func(v *series.View) bool { return v.Metadata.DeletionTimestamp != "" },
 		} {
 			defs = append(defs, series.Definition{Name: state + " " + version, Sum: &series.SumOfObjects{Resource: pods, Namespace: "drill", Value: func(v *series.View) (float64, bool) {
@@ -33,10 +35,10 @@ func BenchmarkSums(b *testing.B) {
 			}}})
 		}
 	}
-	var wall, cpu, heap measure.Numbers
+	var wall, cpu, heap measure.Samples
 	for b.Loop() {
 		for range rounds {
-			grown, used, begin := measure.Heap(), measure.CPU(), time.Now()
+			grown, used, begin := measure.WatchHeap(), measure.CPUTime(), time.Now()
 			r, err := recording.NewReader(bytes.NewReader(file))
 			if err != nil {
 				b.Fatal(err)
@@ -47,7 +49,7 @@ func BenchmarkSums(b *testing.B) {
 			}
 			size := float64(r.Trailer().Bytes) / 1e6
 			wall = append(wall, size/time.Since(begin).Seconds())
-			cpu = append(cpu, size/(measure.CPU()-used).Seconds())
+			cpu = append(cpu, size/(measure.CPUTime()-used).Seconds())
 			heap = append(heap, grown())
 			r.Close()
 			if ready, err := set.Get("ready v2"); err != nil || len(ready.Points) != 1001 {
@@ -76,7 +78,7 @@ func podRecording(b *testing.B, n int) []byte {
 	write := func(change recording.Change, i int, version, phase, ready, deletion string) {
 		rv++
 		name := fmt.Sprintf("demo-6f7c9d5b7c-%s-%d", version, i)
-		f := recording.Fact{T: int64(rv) * int64(time.Millisecond), Object: &recording.Object{
+		f := recording.Record{T: int64(rv) * int64(time.Millisecond), Object: &recording.Object{
 			Change: change, Resource: pods, Namespace: "drill", Name: name, RV: rv, Body: podBody(name, version, phase, ready, deletion, rv),
 		}}
 		if err := w.Append(f); err != nil {

@@ -11,11 +11,11 @@ import (
 
 // ConnectionHistory is the history of the proxies' connections and of istiod's replicas during a
 // run.
-type Fleet struct {
+type ConnectionHistory struct {
 	// Connections lists every connection, ordered by start time.
 	Connections []Connection
 	// Disconnections lists the periods in which a proxy had no connection, ordered by start time.
-	Absences []Absence
+	Disconnections []Disconnection
 	// Attempts lists the connection attempts that reached a replica, ordered by end time. Older
 	// recordings have none.
 	Attempts []Attempt
@@ -23,10 +23,10 @@ type Fleet struct {
 	Replicas []Replica
 	// Service holds the EndpointSlice changes and kube-proxy log of istiod's Service. It is nil if
 	// the replicas are not pods behind a Service.
-	Service *kubeproxy.Record
+	Service *kubeproxy.ServiceHistory
 	// PerReplica holds one series of open connections per replica, sorted by name. It includes
 	// Ready replicas that never had a connection.
-	Loads []*Series
+	PerReplica []*Series
 }
 
 // Connection is a proxy's connection, from its stream's first response to its end.
@@ -39,8 +39,8 @@ type Connection struct {
 	// recorded.
 	Admission time.Duration
 	// GoAwayAt is when the server sent GOAWAY, or 0 if it did not.
-	Asked   time.Duration
-	Because Ending
+	GoAwayAt  time.Duration
+	EndReason EndReason
 	// Code is the gRPC status code. It is empty if the proxy closed the connection.
 	Code string
 }
@@ -49,20 +49,20 @@ type Connection struct {
 func (c *Connection) Age() time.Duration { return c.To - c.From }
 
 // EndReason is the reason why a connection ended.
-type Ending string
+type EndReason string
 
 const (
 	// StillOpen means that the connection was open at the end of the recording.
-	StillOpen Ending = "open"
+	StillOpen EndReason = "open"
 	// ProxyStopped means that the proxy shut down.
-	WithProxy Ending = "proxy left"
+	ProxyStopped EndReason = "proxy left"
 	// AfterGoAway means that either side closed the connection after a GOAWAY.
-	AfterGoAway Ending = "goaway"
+	AfterGoAway EndReason = "goaway"
 	// ClosedByProxy means that the proxy closed the connection without a GOAWAY, to simulate one
 	// that was opened before the run.
-	ByProxy Ending = "by proxy"
+	ClosedByProxy EndReason = "by proxy"
 	// Lost means that the connection broke.
-	Lost Ending = "lost"
+	Lost EndReason = "lost"
 )
 
 // Attempt is one connection attempt, until the replica admitted or rejected the stream.
@@ -75,7 +75,7 @@ type Attempt struct {
 }
 
 // Disconnection is a period in which a proxy had no connection.
-type Absence struct {
+type Disconnection struct {
 	Proxy    string
 	From, To time.Duration
 	// Over is true if the period ended with a connection, and false if the proxy or the
@@ -103,10 +103,10 @@ func (r *Replica) Ended() bool { return r.gone }
 
 // Lifetimes returns the sorted ages of the connections that ended in the interval for one of the
 // given reasons.
-func (f *Fleet) Lifetimes(in Interval, because ...Ending) []time.Duration {
+func (f *ConnectionHistory) Lifetimes(in Interval, because ...EndReason) []time.Duration {
 	var out []time.Duration
 	for i := range f.Connections {
-		if c := &f.Connections[i]; in.Contains(c.To) && slices.Contains(because, c.Because) {
+		if c := &f.Connections[i]; in.Contains(c.To) && slices.Contains(because, c.EndReason) {
 			out = append(out, c.Age())
 		}
 	}
@@ -116,9 +116,9 @@ func (f *Fleet) Lifetimes(in Interval, because ...Ending) []time.Duration {
 
 // DisconnectedTime returns how long each proxy had no connection during the interval. Proxies that
 // stayed connected are omitted.
-func (f *Fleet) Without(in Interval) map[string]time.Duration {
+func (f *ConnectionHistory) DisconnectedTime(in Interval) map[string]time.Duration {
 	out := map[string]time.Duration{}
-	for _, a := range f.Absences {
+	for _, a := range f.Disconnections {
 		if d := min(a.To, in.To) - max(a.From, in.From); d > 0 {
 			out[a.Proxy] += d
 		}
@@ -135,7 +135,7 @@ type AgeColumn struct {
 
 // Ages returns the columns of a heat map of connection ages: one histogram with bucket size width
 // for each step of the interval. All columns have the same number of buckets.
-func (f *Fleet) Ages(in Interval, every, width time.Duration) []AgeColumn {
+func (f *ConnectionHistory) Ages(in Interval, every, width time.Duration) []AgeColumn {
 	if every <= 0 || width <= 0 || in.To < in.From {
 		return nil
 	}
@@ -163,38 +163,38 @@ func (f *Fleet) Ages(in Interval, every, width time.Duration) []AgeColumn {
 }
 
 // meshEvent is a connection or replica event at the time when it happened.
-type fleetEvent struct {
+type meshEvent struct {
 	t          time.Duration
 	connection *recording.Connection
 	replica    *recording.Replica
 }
 
 // historyBuilder builds a ConnectionHistory from events in time order.
-type account struct {
-	fleet   Fleet
+type historyBuilder struct {
+	fleet   ConnectionHistory
 	changes []change
 	gaps    []Gap
 
-	proxies  map[string]*proxyAccount
-	order    []*proxyAccount
+	proxies  map[string]*proxyState
+	order    []*proxyState
 	replicas map[string]int // index into the history's Replicas
 	ready    map[string]bool
 }
 
 // proxyState is the current state of one proxy.
-type proxyAccount struct {
+type proxyState struct {
 	name    string
-	there   bool
+	started bool
 	current int // index of its open connection, or -1
 	absent  int // index of its ongoing disconnection, or -1
 	last    time.Duration
 }
 
-func newAccount() *account {
-	return &account{proxies: map[string]*proxyAccount{}, replicas: map[string]int{}, ready: map[string]bool{}}
+func newHistoryBuilder() *historyBuilder {
+	return &historyBuilder{proxies: map[string]*proxyState{}, replicas: map[string]int{}, ready: map[string]bool{}}
 }
 
-func (a *account) take(e *fleetEvent) {
+func (a *historyBuilder) take(e *meshEvent) {
 	if e.replica != nil {
 		a.replica(e.t, e.replica)
 		return
@@ -202,7 +202,7 @@ func (a *account) take(e *fleetEvent) {
 	c := e.connection
 	p := a.proxies[c.Proxy]
 	if p == nil {
-		p = &proxyAccount{name: c.Proxy, current: -1, absent: -1}
+		p = &proxyState{name: c.Proxy, current: -1, absent: -1}
 		a.proxies[c.Proxy] = p
 		a.order = append(a.order, p)
 	}
@@ -216,12 +216,12 @@ func (a *account) take(e *fleetEvent) {
 
 // connection applies a proxy event. An event that contradicts the proxy's state is still applied,
 // and adds a gap since the proxy's previous event.
-func (a *account) connection(p *proxyAccount, t time.Duration, c *recording.Connection, ref string) {
-	if why := p.impossible(a, c); why != "" {
-		a.gaps = append(a.gaps, Gap{Resource: recording.Connections, From: p.last, To: t, Reason: fmt.Sprintf("%s is said to be %s, and %s", c.Proxy, c.Event, why)})
+func (a *historyBuilder) connection(p *proxyState, t time.Duration, c *recording.Connection, ref string) {
+	if why := p.invalidReason(a, c); why != "" {
+		a.gaps = append(a.gaps, Gap{Resource: recording.ConnectionsResource, From: p.last, To: t, Reason: fmt.Sprintf("%s is said to be %s, and %s", c.Proxy, c.Event, why)})
 	}
-	if !p.there && c.Event != recording.Left {
-		p.there = true
+	if !p.started && c.Event != recording.ProxyStopped {
+		p.started = true
 		p.absent = a.absence(p.name, t)
 		a.change(change{t: t, ref: ref, proxies: 1})
 	}
@@ -234,13 +234,13 @@ func (a *account) connection(p *proxyAccount, t time.Duration, c *recording.Conn
 	switch c.Event {
 	case recording.Connected:
 		a.end(p, t, Lost, "", ref)
-		a.fleet.Absences[p.absent].To, a.fleet.Absences[p.absent].Over = t, true
+		a.fleet.Disconnections[p.absent].To, a.fleet.Disconnections[p.absent].Over = t, true
 		p.absent, p.current = -1, len(a.fleet.Connections)
-		a.fleet.Connections = append(a.fleet.Connections, Connection{Proxy: p.name, Replica: c.Replica, From: t, Admission: admission, Because: StillOpen})
+		a.fleet.Connections = append(a.fleet.Connections, Connection{Proxy: p.name, Replica: c.Replica, From: t, Admission: admission, EndReason: StillOpen})
 		a.change(change{t: t, ref: ref, kind: c.Event, open: 1, replica: c.Replica})
 	case recording.GoAway:
 		if p.current >= 0 {
-			a.fleet.Connections[p.current].Asked = t
+			a.fleet.Connections[p.current].GoAwayAt = t
 		}
 		a.change(change{t: t, ref: ref, kind: c.Event})
 	case recording.Closed:
@@ -248,24 +248,24 @@ func (a *account) connection(p *proxyAccount, t time.Duration, c *recording.Conn
 		a.end(p, t, a.ending(p, c), c.Code, ref)
 	case recording.Rejected:
 		a.end(p, t, Lost, "", ref)
-		a.fleet.Absences[p.absent].Rejects++
+		a.fleet.Disconnections[p.absent].Rejects++
 		a.change(change{t: t, ref: ref, kind: c.Event})
-	case recording.Left:
-		a.end(p, t, WithProxy, "", ref)
-		if p.there {
-			a.fleet.Absences[p.absent].To = t
+	case recording.ProxyStopped:
+		a.end(p, t, ProxyStopped, "", ref)
+		if p.started {
+			a.fleet.Disconnections[p.absent].To = t
 			a.change(change{t: t, ref: ref, proxies: -1})
 		}
-		p.there, p.absent = false, -1
+		p.started, p.absent = false, -1
 	}
 }
 
 // invalidReason returns why the event contradicts the proxy's state, or "" if it does not.
-func (p *proxyAccount) impossible(a *account, c *recording.Connection) string {
+func (p *proxyState) invalidReason(a *historyBuilder, c *recording.Connection) string {
 	open := p.current >= 0
 	switch c.Event {
-	case recording.Begun:
-		if p.there {
+	case recording.ProxyStarted:
+		if p.started {
 			return "it was there before"
 		}
 		return ""
@@ -277,12 +277,12 @@ func (p *proxyAccount) impossible(a *account, c *recording.Connection) string {
 		if !open {
 			return "it has no connection"
 		}
-	case recording.Left:
+	case recording.ProxyStopped:
 	default:
 		return "there is no such event"
 	}
 	switch {
-	case !p.there:
+	case !p.started:
 		return "it has not begun"
 	case open && a.fleet.Connections[p.current].Replica != c.Replica:
 		return "its connection is to " + a.fleet.Connections[p.current].Replica
@@ -290,35 +290,35 @@ func (p *proxyAccount) impossible(a *account, c *recording.Connection) string {
 	return ""
 }
 
-func (a *account) ending(p *proxyAccount, c *recording.Connection) Ending {
+func (a *historyBuilder) ending(p *proxyState, c *recording.Connection) EndReason {
 	switch {
-	case p.current >= 0 && a.fleet.Connections[p.current].Asked > 0:
+	case p.current >= 0 && a.fleet.Connections[p.current].GoAwayAt > 0:
 		return AfterGoAway
 	case c.Code == "":
-		return ByProxy
+		return ClosedByProxy
 	}
 	return Lost
 }
 
 // end ends a proxy's connection, if it has one.
-func (a *account) end(p *proxyAccount, t time.Duration, because Ending, code, ref string) {
+func (a *historyBuilder) end(p *proxyState, t time.Duration, because EndReason, code, ref string) {
 	if p.current < 0 {
 		return
 	}
 	c := &a.fleet.Connections[p.current]
-	c.To, c.Because, c.Code = t, because, code
+	c.To, c.EndReason, c.Code = t, because, code
 	p.current, p.absent = -1, a.absence(p.name, t)
 	a.change(change{t: t, ref: ref, open: -1, replica: c.Replica})
 }
 
-func (a *account) absence(proxy string, t time.Duration) int {
-	a.fleet.Absences = append(a.fleet.Absences, Absence{Proxy: proxy, From: t})
-	return len(a.fleet.Absences) - 1
+func (a *historyBuilder) absence(proxy string, t time.Duration) int {
+	a.fleet.Disconnections = append(a.fleet.Disconnections, Disconnection{Proxy: proxy, From: t})
+	return len(a.fleet.Disconnections) - 1
 }
 
-func (a *account) change(c change) { a.changes = append(a.changes, c) }
+func (a *historyBuilder) change(c change) { a.changes = append(a.changes, c) }
 
-func (a *account) replica(t time.Duration, e *recording.Replica) {
+func (a *historyBuilder) replica(t time.Duration, e *recording.Replica) {
 	i, known := a.replicas[e.Name]
 	if !known {
 		i = len(a.fleet.Replicas)
@@ -356,16 +356,16 @@ func (a *account) replica(t time.Duration, e *recording.Replica) {
 }
 
 // close ends all open intervals at the end of the recording.
-func (a *account) close(end time.Duration) {
+func (a *historyBuilder) close(end time.Duration) {
 	for _, p := range a.order {
 		if p.current >= 0 {
 			a.fleet.Connections[p.current].To = end
 		}
 		if p.absent >= 0 {
-			a.fleet.Absences[p.absent].To = end
+			a.fleet.Disconnections[p.absent].To = end
 		}
 	}
-	a.fleet.Absences = slices.DeleteFunc(a.fleet.Absences, func(x Absence) bool { return x.To <= x.From })
+	a.fleet.Disconnections = slices.DeleteFunc(a.fleet.Disconnections, func(x Disconnection) bool { return x.To <= x.From })
 	for i := range a.fleet.Replicas {
 		r := &a.fleet.Replicas[i]
 		if n := len(r.Ready); n > 0 && a.ready[r.Name] {

@@ -12,16 +12,16 @@ import (
 // evaluation time. It skips the members that View has no field for and interns plain strings. The
 // input must be valid JSON, which recording.Reader guarantees.
 type decoder struct {
-	text []byte
-	at   int
-	name []byte
-	seen map[string]string
+	text     []byte
+	at       int
+	name     []byte
+	interned map[string]string
 }
 
 // Limits on the number and the length of interned strings.
 const (
-	mostSeen    = 1000
-	longestSeen = 100
+	maxInterned       = 1000
+	maxInternedLength = 100
 )
 
 func (d *decoder) decode(text []byte, into *View) error {
@@ -70,9 +70,9 @@ func (d *decoder) value(v reflect.Value) error {
 	}
 	text := d.skip()
 	switch {
-	case first == '"' && v.Kind() == reflect.String && plain(text):
+	case first == '"' && v.Kind() == reflect.String && isPlainASCII(text):
 		v.SetString(d.str(text))
-	case v.Kind() == reflect.Int && digits(text):
+	case v.Kind() == reflect.Int && isSmallUint(text):
 		n := 0
 		for _, c := range text {
 			n = 10*n + int(c-'0')
@@ -91,7 +91,7 @@ func (d *decoder) labels(v reflect.Value) error {
 	for d.open(); d.more(); {
 		key := d.key()
 		value := d.skip()
-		if !plain(key) || !plain(value) || value[0] != '"' {
+		if !isPlainASCII(key) || !isPlainASCII(value) || value[0] != '"' {
 			return errUnusual
 		}
 		labels[d.str(key)] = d.str(value)
@@ -103,7 +103,7 @@ func (d *decoder) object(v reflect.Value) error {
 	fields := viewFields[v.Type()]
 	for d.open(); d.more(); {
 		key := d.key()
-		if !plain(key) {
+		if !isPlainASCII(key) {
 			return errUnusual
 		}
 		d.name = append(d.name[:0], key[1:len(key)-1]...)
@@ -164,22 +164,22 @@ func (d *decoder) key() []byte {
 // str unquotes and interns a plain string.
 func (d *decoder) str(quoted []byte) string {
 	text := quoted[1 : len(quoted)-1]
-	if len(text) > longestSeen {
+	if len(text) > maxInternedLength {
 		return string(text)
 	}
-	if s, ok := d.seen[string(text)]; ok {
+	if s, ok := d.interned[string(text)]; ok {
 		return s
 	}
-	if d.seen == nil || len(d.seen) == mostSeen {
-		d.seen = map[string]string{}
+	if d.interned == nil || len(d.interned) == maxInterned {
+		d.interned = map[string]string{}
 	}
 	s := string(text)
-	d.seen[s] = s
+	d.interned[s] = s
 	return s
 }
 
 // isSmallUint reports whether text consists of one to nine decimal digits.
-func digits(text []byte) bool {
+func isSmallUint(text []byte) bool {
 	for _, c := range text {
 		if c < '0' || c > '9' {
 			return false
@@ -189,7 +189,7 @@ func digits(text []byte) bool {
 }
 
 // isPlainASCII reports whether a JSON string is ASCII without escapes.
-func plain(quoted []byte) bool {
+func isPlainASCII(quoted []byte) bool {
 	for _, c := range quoted {
 		if c == '\\' || c >= 0x80 {
 			return false

@@ -55,4 +55,4 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-func TestNoTextIsNoView(t *testing.T) { same(t, &decoder{}, nil) }
+func TestEmptyInputIsAnError(t *testing.T) { same(t, &decoder{}, nil) }

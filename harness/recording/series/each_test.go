@@ -14,7 +14,7 @@ func TestEachObjectHasASeriesOfItsOwn(t *testing.T) {
 	}
 	gone := series.Number(-1)
 	set := read(t, 100, []series.Definition{
-		{Name: "size", Each: &series.EachObject{Resource: replicaSets, Value: value, Gone: &gone}},
+		{Name: "size", Each: &series.EachObject{Resource: replicaSets, Value: value, Deleted: &gone}},
 		{Name: "writes", Each: &series.EachObject{Resource: replicaSets, Value: value, Writes: true}},
 	},
 		changed(object(1, replicaSets, "b", 1, 3, 0), recording.Listed),
@@ -39,7 +39,7 @@ func TestEachObjectHasASeriesOfItsOwn(t *testing.T) {
 			t.Errorf("%s: %q, want %q", name, got, want)
 		}
 	}
-	if found := set.Beginning("size/"); len(found) != 2 || found[0].Name != "size/n/a" || found[1].Name != "size/n/b" {
+	if found := set.WithPrefix("size/"); len(found) != 2 || found[0].Name != "size/n/a" || found[1].Name != "size/n/b" {
 		t.Errorf("found %v", found)
 	}
 	if _, err := set.Get("size/n/other"); err == nil {

@@ -9,10 +9,10 @@ import (
 )
 
 // Heartbeats is the ordered list of times at which a component was known to be working.
-type Signs []time.Duration
+type Heartbeats []time.Duration
 
 // LongestGap returns the longest time in the interval without a heartbeat.
-func (s Signs) Silence(in Interval) time.Duration {
+func (s Heartbeats) LongestGap(in Interval) time.Duration {
 	longest, last := time.Duration(0), in.From
 	for _, t := range s {
 		if in.Contains(t) {
@@ -24,14 +24,14 @@ func (s Signs) Silence(in Interval) time.Duration {
 
 // MinUptime returns the interval's length minus the longest gap, during which the component may
 // have been stalled.
-func (s Signs) Lived(in Interval) time.Duration {
-	return max(0, in.To-in.From-s.Silence(in))
+func (s Heartbeats) MinUptime(in Interval) time.Duration {
+	return max(0, in.To-in.From-s.LongestGap(in))
 }
 
 // HeartbeatSources returns the sorted names of the components with recorded heartbeats.
-func (s *Set) Parts() []string { return slices.Sorted(maps.Keys(s.Signs)) }
+func (s *Set) HeartbeatSources() []string { return slices.Sorted(maps.Keys(s.Heartbeats)) }
 
-func (b *builder) sign(t time.Duration, s *recording.Sample) {
+func (b *builder) addHeartbeat(t time.Duration, s *recording.Sample) {
 	part := s.Labels[recording.PartLabel]
-	b.set.Signs[part] = append(b.set.Signs[part], t)
+	b.set.Heartbeats[part] = append(b.set.Heartbeats[part], t)
 }

@@ -11,8 +11,8 @@ import (
 
 // FromMesh defines a state series over proxy connections and istiod replicas. It has a point at
 // each event time at which the value changes.
-type FromFleet struct {
-	Value FleetValue
+type FromMesh struct {
+	Value MeshValue
 	// Over is the length of the sliding window that MeshState.Last covers. 0 covers all events so
 	// far.
 	Over time.Duration
@@ -23,14 +23,14 @@ type FromFleet struct {
 
 // MeshValue computes a value from the mesh state. ok is false if the value is undefined, such as
 // the CoV of zero connections. The series then keeps its previous value, if any, and gets a gap.
-type FleetValue func(*FleetState) (value float64, ok bool)
+type MeshValue func(*MeshState) (value float64, ok bool)
 
 // MeshState is the state of the proxies and istiod replicas at one instant.
-type FleetState struct {
+type MeshState struct {
 	// Proxies is the number of proxies, and Open the number that are connected.
 	Proxies, Open int
 	// Last counts the events in the series' window.
-	Last FleetEvents
+	Last ConnectionCounts
 	// Span is the length of that window, or 0 if it covers all events so far.
 	Span time.Duration
 
@@ -39,9 +39,9 @@ type FleetState struct {
 }
 
 // ConnectionCounts counts connection events by type.
-type FleetEvents struct{ Connects, GoAways, Closes, Rejects int }
+type ConnectionCounts struct{ Connects, GoAways, Closes, Rejects int }
 
-func (e *FleetEvents) add(kind recording.ConnectionEvent, times int) {
+func (e *ConnectionCounts) add(kind recording.ConnectionEvent, times int) {
 	switch kind {
 	case recording.Connected:
 		e.Connects += times
@@ -56,14 +56,14 @@ func (e *FleetEvents) add(kind recording.ConnectionEvent, times int) {
 
 // Connections returns the number of open connections to a replica. The empty name stands for
 // replicas that did not identify themselves.
-func (s *FleetState) Connections(replica string) int { return s.connections[replica] }
+func (s *MeshState) Connections(replica string) int { return s.connections[replica] }
 
 // Ready returns the number of Ready replicas.
-func (s *FleetState) Ready() int { return len(s.ready) }
+func (s *MeshState) Ready() int { return len(s.ready) }
 
 // WithoutControlPlane returns the number of proxies that are disconnected or connected to a hung
 // replica.
-func (s *FleetState) Without() int {
+func (s *MeshState) WithoutControlPlane() int {
 	n := s.Proxies - s.Open
 	for name := range s.hung {
 		n += s.connections[name]
@@ -73,13 +73,13 @@ func (s *FleetState) Without() int {
 
 // OnUnreadyReplicas returns the number of open connections to replicas that are not Ready, have
 // silently died, or are unknown.
-func (s *FleetState) Unplaced() int {
+func (s *MeshState) OnUnreadyReplicas() int {
 	sum, _, _ := s.loads()
 	return s.Open - sum
 }
 
 // loads returns the sum, sum of squares and maximum of the Ready replicas' connection counts.
-func (s *FleetState) loads() (sum, squares, most int) {
+func (s *MeshState) loads() (sum, squares, most int) {
 	for name := range s.ready {
 		n := s.connections[name]
 		sum, squares, most = sum+n, squares+n*n, max(most, n)
@@ -89,7 +89,7 @@ func (s *FleetState) loads() (sum, squares, most int) {
 
 // CoV returns the coefficient of variation (population standard deviation over mean) of the Ready
 // replicas' connection counts, in percent. Replicas with no connections are included.
-func (s *FleetState) CoV() (percent float64, ok bool) {
+func (s *MeshState) CoV() (percent float64, ok bool) {
 	sum, squares, _ := s.loads()
 	if sum == 0 {
 		return 0, false
@@ -100,7 +100,7 @@ func (s *FleetState) CoV() (percent float64, ok bool) {
 }
 
 // MaxOverMean returns the highest connection count of a Ready replica divided by the mean.
-func (s *FleetState) MaxMean() (ratio float64, ok bool) {
+func (s *MeshState) MaxOverMean() (ratio float64, ok bool) {
 	sum, _, most := s.loads()
 	if sum == 0 {
 		return 0, false
@@ -123,7 +123,7 @@ type change struct {
 	hangs bool
 }
 
-func (s *FleetState) apply(c *change) {
+func (s *MeshState) apply(c *change) {
 	s.Proxies += c.proxies
 	s.Open += c.open
 	if s.connections[c.replica] += c.open; s.connections[c.replica] == 0 {
@@ -141,27 +141,27 @@ func (s *FleetState) apply(c *change) {
 }
 
 // finishMesh sorts the mesh events, adds gaps for inconsistent ones, and computes the mesh series.
-func (b *builder) finishFleet() {
-	if len(b.fleet) == 0 {
+func (b *builder) finishMesh() {
+	if len(b.meshEvents) == 0 {
 		return
 	}
-	slices.SortStableFunc(b.fleet, func(x, y fleetEvent) int { return cmp.Compare(x.t, y.t) })
-	a := newAccount()
-	for i := range b.fleet {
-		a.take(&b.fleet[i])
+	slices.SortStableFunc(b.meshEvents, func(x, y meshEvent) int { return cmp.Compare(x.t, y.t) })
+	a := newHistoryBuilder()
+	for i := range b.meshEvents {
+		a.take(&b.meshEvents[i])
 	}
-	b.fleet = nil
+	b.meshEvents = nil
 	a.close(b.set.End)
-	b.set.Fleet = &a.fleet
+	b.set.Mesh = &a.fleet
 	if len(b.service.Changes) > 0 {
-		b.set.Fleet.Service = &b.service
+		b.set.Mesh.Service = &b.service
 	}
 	b.set.Gaps = append(b.set.Gaps, a.gaps...)
 	b.perReplica(a.changes)
-	ways := map[fleetWay][]int{}
+	ways := map[windowKey][]int{}
 	for i, d := range b.defs {
-		if d.Fleet != nil {
-			way := fleetWay{d.Fleet.Over, d.Fleet.Every}
+		if d.Mesh != nil {
+			way := windowKey{d.Mesh.Over, d.Mesh.Every}
 			ways[way] = append(ways[way], i)
 		}
 	}
@@ -171,18 +171,18 @@ func (b *builder) finishFleet() {
 }
 
 // windowKey groups the series that use the same window, so that they are computed together.
-type fleetWay struct{ over, every time.Duration }
+type windowKey struct{ over, every time.Duration }
 
-func (b *builder) walk(way fleetWay, readers []int, changes []change) {
+func (b *builder) walk(way windowKey, readers []int, changes []change) {
 	w := walker{builder: b, readers: readers, holes: make([]*Point, len(readers))}
-	w.state = FleetState{Span: max(way.over, way.every), connections: map[string]int{}, ready: map[string]bool{}, hung: map[string]bool{}}
+	w.state = MeshState{Span: max(way.over, way.every), connections: map[string]int{}, ready: map[string]bool{}, hung: map[string]bool{}}
 	if way.every > 0 {
 		w.intervals(way.every, changes)
 	} else {
 		w.instants(way.over, changes)
 	}
 	for i, hole := range w.holes {
-		w.fill(i, hole, b.set.End)
+		w.addGap(i, hole, b.set.End)
 	}
 }
 
@@ -190,7 +190,7 @@ func (b *builder) walk(way fleetWay, readers []int, changes []change) {
 type walker struct {
 	*builder
 	readers []int
-	state   FleetState
+	state   MeshState
 	// holes holds, for each series, the point since which it has been undefined.
 	holes []*Point
 }
@@ -228,7 +228,7 @@ func (w *walker) instants(over time.Duration, changes []change) {
 func (w *walker) intervals(every time.Duration, changes []change) {
 	next := 0
 	for edge := (changes[0].t/every + 1) * every; edge <= w.set.End; edge += every {
-		w.state.Last = FleetEvents{}
+		w.state.Last = ConnectionCounts{}
 		ref := "proxies' connections"
 		for ; next < len(changes) && changes[next].t < edge; next++ {
 			w.state.apply(&changes[next])
@@ -240,14 +240,14 @@ func (w *walker) intervals(every time.Duration, changes []change) {
 
 func (w *walker) points(at Point) {
 	for i, reader := range w.readers {
-		value, ok := w.defs[reader].Fleet.Value(&w.state)
+		value, ok := w.defs[reader].Mesh.Value(&w.state)
 		if !ok {
 			if w.holes[i] == nil && len(w.series[reader].Points) > 0 {
 				w.holes[i] = &at
 			}
 			continue
 		}
-		w.fill(i, w.holes[i], at.T)
+		w.addGap(i, w.holes[i], at.T)
 		w.holes[i] = nil
 		p := at
 		p.Value = Number(value)
@@ -256,7 +256,7 @@ func (w *walker) points(at Point) {
 }
 
 // addGap records a period in which series i was undefined.
-func (w *walker) fill(i int, hole *Point, until time.Duration) {
+func (w *walker) addGap(i int, hole *Point, until time.Duration) {
 	if hole == nil {
 		return
 	}
@@ -278,10 +278,10 @@ func (b *builder) perReplica(changes []change) {
 		}
 		s := byName[name]
 		if s == nil {
-			s = &Series{Name: ConnectionsToName(name), Unit: "connections", Doc: "connections to " + name, Resources: []string{recording.Connections}}
+			s = &Series{Name: ConnectionsToName(name), Unit: "connections", Doc: "connections to " + name, Resources: []string{recording.ConnectionsResource}}
 			byName[name] = s
 			b.set.byName[s.Name] = s
-			b.set.Fleet.Loads = append(b.set.Fleet.Loads, s)
+			b.set.Mesh.PerReplica = append(b.set.Mesh.PerReplica, s)
 		}
 		counts[name] += c.open
 		value := Number(float64(counts[name]))
@@ -292,5 +292,5 @@ func (b *builder) perReplica(changes []change) {
 			s.Points = append(s.Points, Point{T: c.t, Value: value, Ref: c.ref})
 		}
 	}
-	slices.SortFunc(b.set.Fleet.Loads, func(x, y *Series) int { return cmp.Compare(x.Name, y.Name) })
+	slices.SortFunc(b.set.Mesh.PerReplica, func(x, y *Series) int { return cmp.Compare(x.Name, y.Name) })
 }

@@ -15,19 +15,19 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-func TestFleetSeries(t *testing.T) {
+func TestMeshSeries(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
-	two := func() *recordingtest.Fleet {
-		return recordingtest.NewFleet().Replica(0, recording.ReplicaReady, "i0", "i1").Begin(0, "a", "b", "c", "d")
+	two := func() *recordingtest.ConnectionEvents {
+		return recordingtest.NewConnectionEvents().Replica(0, recording.ReplicaReady, "i0", "i1").Begin(0, "a", "b", "c", "d")
 	}
 	for _, tt := range []struct {
 		name, series, want string
-		fleet              *recordingtest.Fleet
+		fleet              *recordingtest.ConnectionEvents
 	}{
 		{"proxies are there from their begin until they leave", series.ProxiesName, "4@0s 3@5s",
 			two().Leave(5*s, "a")},
-		{"those without a connection have no control plane", series.WithoutName, "4@0s 2@1s 3@2s 2@3s",
+		{"those without a connection have no control plane", series.WithoutControlPlaneName, "4@0s 2@1s 3@2s 2@3s",
 			two().Connect(s, "i0", "a", "b").Close(2*s, "Unavailable", "a").Leave(3*s, "a")},
 		{"a connection that its proxy takes along is open no more", series.ConnectedName, "0@0s 2@1s 1@2s",
 			two().Connect(s, "i0", "a", "b").Leave(2*s, "a")},
@@ -35,16 +35,16 @@ func TestFleetSeries(t *testing.T) {
 			two().Connect(s, "i0", "a", "b").Connect(2*s, "i1", "c").Close(3*s, "", "b")},
 		{"a replica without any has a series", series.ConnectionsToName("i1"), "0@0s",
 			two().Connect(s, "i0", "a", "b")},
-		{"replicas count while they are Ready", series.ReadyName, "1@0s 2@1s 1@2s 0@3s 1@4s",
-			recordingtest.NewFleet().Replica(0, recording.ReplicaReady, "i0").Replica(s, recording.ReplicaStarted, "i1").Replica(s, recording.ReplicaReady, "i1", "i1").
+		{"replicas count while they are Ready", series.ReadyReplicasName, "1@0s 2@1s 1@2s 0@3s 1@4s",
+			recordingtest.NewConnectionEvents().Replica(0, recording.ReplicaReady, "i0").Replica(s, recording.ReplicaStarted, "i1").Replica(s, recording.ReplicaReady, "i1", "i1").
 				Replica(2*s, recording.ReplicaUnready, "i0").Replica(3*s, recording.ReplicaGone, "i0", "i1").Replica(4*s, recording.ReplicaReady, "i0")},
-		{"what is open to none of them is unplaced", series.UnplacedName, "0@0s 1@2s 3@3s",
+		{"what is open to none of them is unplaced", series.OnUnreadyReplicasName, "0@0s 1@2s 3@3s",
 			two().Connect(s, "i0", "a", "b").Connect(2*s, "", "c").Replica(3*s, recording.ReplicaUnready, "i0")},
 		{"one of two has all", series.CoVName, "100@1s", two().Connect(s, "i0", "a", "b")},
 		{"three and one", series.CoVName, "100@1s 0@2s 33.3333@3s 50@4s",
 			two().Begin(0, "e").Connect(s, "i0", "a").Connect(2*s, "i1", "b").Connect(3*s, "i0", "c").Connect(4*s, "i0", "d")},
 		{"a replica that is not Ready does not count", series.CoVName, "100@1s 0@2s", two().Connect(s, "i0", "a").Replica(2*s, recording.ReplicaUnready, "i1")},
-		{"the most by the mean", series.MaxMeanName, "2@1s 1.5@2s", two().Connect(s, "i0", "a", "b", "c").Connect(2*s, "i1", "d")},
+		{"the most by the mean", series.MaxOverMeanName, "2@1s 1.5@2s", two().Connect(s, "i0", "a", "b", "c").Connect(2*s, "i1", "d")},
 		{"what happens at one instant is one point", series.CoVName, "0@1s 100@2s",
 			two().Connect(s, "i0", "a").Connect(s, "i1", "b").Close(2*s, "", "a").Connect(2*s, "i1", "a")},
 		{"a window slides", series.ConnectRateName, "0@0s 2@1s 3@1.5s 1@2s 0@2.5s",
@@ -56,11 +56,11 @@ func TestFleetSeries(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			set := read(t, 5000, series.FleetDefinitions(), tt.fleet.Facts...)
+			set := read(t, 5000, series.MeshDefinitions(), tt.fleet.Facts...)
 			if got := points(t, set, tt.series); got != tt.want {
 				t.Errorf("%s is %s, want %s", tt.series, got, tt.want)
 			}
-			if got := gapsOf(set, recording.Connections); got != "" {
+			if got := gapsOf(set, recording.ConnectionsResource); got != "" {
 				t.Errorf("gaps %s", got)
 			}
 		})
@@ -75,24 +75,24 @@ func gapsOf(set *series.Set, resources ...string) string {
 	return strings.Join(out, "; ")
 }
 
-func TestFactsInTheOrderOfTheirReceiptAreReadInThatOfTheirTimes(t *testing.T) {
+func TestMeshEventsAreSortedByEventTime(t *testing.T) {
 	t.Parallel()
-	f := recordingtest.NewFleet().Begin(0, "a").Connect(time.Second, "i0", "a").Replica(500*time.Millisecond, recording.ReplicaReady, "i0")
+	f := recordingtest.NewConnectionEvents().Begin(0, "a").Connect(time.Second, "i0", "a").Replica(500*time.Millisecond, recording.ReplicaReady, "i0")
 	for i := range f.Facts {
 		f.Facts[i].T = int64(3 * time.Second)
 	}
-	set := read(t, 4000, series.FleetDefinitions(), f.Facts...)
-	if got := points(t, set, series.ReadyName) + ", " + points(t, set, series.CoVName); got != "0@0s 1@500ms, 0@1s" {
+	set := read(t, 4000, series.MeshDefinitions(), f.Facts...)
+	if got := points(t, set, series.ReadyReplicasName) + ", " + points(t, set, series.CoVName); got != "0@0s 1@500ms, 0@1s" {
 		t.Error(got)
 	}
 }
 
-func TestATimeWithoutAValueIsAGapOfTheSeriesAlone(t *testing.T) {
+func TestUndefinedValueIsAGapOfThatSeriesOnly(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
-	f := recordingtest.NewFleet().Replica(0, recording.ReplicaReady, "i0").Begin(0, "a", "b").Connect(s, "i0", "a").
+	f := recordingtest.NewConnectionEvents().Replica(0, recording.ReplicaReady, "i0").Begin(0, "a", "b").Connect(s, "i0", "a").
 		Replica(2*s, recording.ReplicaGone, "i0").Replica(3*s, recording.ReplicaReady, "i0").Close(4*s, "Unavailable", "a")
-	set := read(t, 5000, series.FleetDefinitions(), f.Facts...)
+	set := read(t, 5000, series.MeshDefinitions(), f.Facts...)
 	cov, err := set.Get(series.CoVName)
 	if err != nil {
 		t.Fatal(err)
@@ -103,7 +103,7 @@ func TestATimeWithoutAValueIsAGapOfTheSeriesAlone(t *testing.T) {
 	if g := set.Gaps[0]; g.Source() != "value of "+series.CoVName || !g.Undefined() {
 		t.Errorf("source %q", g.Source())
 	}
-	without, err := set.Get(series.WithoutName)
+	without, err := set.Get(series.WithoutControlPlaneName)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,75 +112,75 @@ func TestATimeWithoutAValueIsAGapOfTheSeriesAlone(t *testing.T) {
 	}
 }
 
-func TestWhatCannotHaveBeenIsAGap(t *testing.T) {
+func TestInconsistentEventsLeaveAGap(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
-	begun := func() *recordingtest.Fleet { return recordingtest.NewFleet().Begin(s, "a") }
+	begun := func() *recordingtest.ConnectionEvents { return recordingtest.NewConnectionEvents().Begin(s, "a") }
 	for _, tt := range []struct {
 		name  string
-		fleet *recordingtest.Fleet
+		fleet *recordingtest.ConnectionEvents
 		want  string
 	}{
-		{"a connection of a proxy that has not begun", recordingtest.NewFleet().Connect(s, "i0", "a"), "0s-1s a is said to be connected, and it has not begun"},
+		{"a connection of a proxy that has not begun", recordingtest.NewConnectionEvents().Connect(s, "i0", "a"), "0s-1s a is said to be connected, and it has not begun"},
 		{"a proxy that begins twice", begun().Begin(2*s, "a"), "1s-2s a is said to be begun, and it was there before"},
 		{"an end without a connection", begun().Close(2*s, "", "a"), "1s-2s a is said to be closed, and it has no connection"},
 		{"a second connection", begun().Connect(2*s, "i0", "a").Connect(3*s, "i1", "a"), "2s-3s a is said to be connected, and it has a connection"},
 		{"a refusal of one that is connected", begun().Connect(2*s, "i0", "a").Reject(3*s, "Unavailable", "a"), "2s-3s a is said to be rejected, and it has a connection"},
-		{"the end of another connection", &recordingtest.Fleet{Facts: append(begun().Connect(2*s, "i0", "a").Facts,
-			recording.Fact{Connection: &recording.Connection{Event: recording.Closed, Proxy: "a", Replica: "i1", AtNS: int64(3 * s)}})},
+		{"the end of another connection", &recordingtest.ConnectionEvents{Facts: append(begun().Connect(2*s, "i0", "a").Facts,
+			recording.Record{Connection: &recording.Connection{Event: recording.Closed, Proxy: "a", Replica: "i1", AtNS: int64(3 * s)}})},
 			"2s-3s a is said to be closed, and its connection is to i0"},
-		{"an event that there is none", &recordingtest.Fleet{Facts: append(begun().Facts,
-			recording.Fact{Connection: &recording.Connection{Event: "lost", Proxy: "a", AtNS: int64(2 * s)}})},
+		{"an event that there is none", &recordingtest.ConnectionEvents{Facts: append(begun().Facts,
+			recording.Record{Connection: &recording.Connection{Event: "lost", Proxy: "a", AtNS: int64(2 * s)}})},
 			"1s-2s a is said to be lost, and there is no such event"},
 		{"one that left twice", begun().Leave(2*s, "a").Leave(3*s, "a"), "2s-3s a is said to be left, and it has not begun"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			set := read(t, 5000, series.FleetDefinitions(), tt.fleet.Facts...)
-			if got := gapsOf(set, recording.Connections); got != tt.want {
+			set := read(t, 5000, series.MeshDefinitions(), tt.fleet.Facts...)
+			if got := gapsOf(set, recording.ConnectionsResource); got != tt.want {
 				t.Errorf("gaps %s, want %s", got, tt.want)
 			}
 		})
 	}
 }
 
-func TestLivesAndAbsencesOfConnections(t *testing.T) {
+func TestConnectionsAndDisconnections(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
-	f := recordingtest.NewFleet().Begin(0, "a", "b", "c", "d", "e").Connect(s, "i0", "a", "b", "c").Connect(s, "", "d").
+	f := recordingtest.NewConnectionEvents().Begin(0, "a", "b", "c", "d", "e").Connect(s, "i0", "a", "b", "c").Connect(s, "", "d").
 		GoAway(3*s, "a").Close(4*s, "Unavailable", "a", "b").Close(5*s, "", "c").Connect(6*s, "i1", "a").
 		Reject(6*s, "Unavailable", "b", "e").Reject(7*s, "Unavailable", "b").Connect(8*s, "i1", "b").Leave(9*s, "d", "e")
-	set := read(t, 10_000, series.FleetDefinitions(), f.Facts...)
-	connection := func(proxy, replica string, from, to, asked time.Duration, because series.Ending, code string) series.Connection {
-		return series.Connection{Proxy: proxy, Replica: replica, From: from * s, To: to * s, Asked: asked * s, Because: because, Code: code}
+	set := read(t, 10_000, series.MeshDefinitions(), f.Facts...)
+	connection := func(proxy, replica string, from, to, asked time.Duration, because series.EndReason, code string) series.Connection {
+		return series.Connection{Proxy: proxy, Replica: replica, From: from * s, To: to * s, GoAwayAt: asked * s, EndReason: because, Code: code}
 	}
 	want := []series.Connection{
 		connection("a", "i0", 1, 4, 3, series.AfterGoAway, "Unavailable"), connection("b", "i0", 1, 4, 0, series.Lost, "Unavailable"),
-		connection("c", "i0", 1, 5, 0, series.ByProxy, ""), connection("d", "", 1, 9, 0, series.WithProxy, ""),
+		connection("c", "i0", 1, 5, 0, series.ClosedByProxy, ""), connection("d", "", 1, 9, 0, series.ProxyStopped, ""),
 		connection("a", "i1", 6, 10, 0, series.StillOpen, ""), connection("b", "i1", 8, 10, 0, series.StillOpen, ""),
 	}
-	if diff := cmp.Diff(want, set.Fleet.Connections); diff != "" {
+	if diff := cmp.Diff(want, set.Mesh.Connections); diff != "" {
 		t.Error(diff)
 	}
 	without := map[string]time.Duration{"a": 2 * s, "b": 4 * s, "c": 5 * s, "e": 7 * s}
-	if diff := cmp.Diff(without, set.Fleet.Without(series.Interval{From: 2 * s, To: 10 * s})); diff != "" {
+	if diff := cmp.Diff(without, set.Mesh.DisconnectedTime(series.Interval{From: 2 * s, To: 10 * s})); diff != "" {
 		t.Error(diff)
 	}
 	var rejects, over int
-	for _, a := range set.Fleet.Absences {
+	for _, a := range set.Mesh.Disconnections {
 		rejects += a.Rejects
 		if a.Over {
 			over++
 		}
 	}
 	if rejects != 3 || over != 6 {
-		t.Errorf("%d refusals and %d absences over, want 3 and 6: %+v", rejects, over, set.Fleet.Absences)
+		t.Errorf("%d refusals and %d absences over, want 3 and 6: %+v", rejects, over, set.Mesh.Disconnections)
 	}
 	all := series.Interval{To: 10 * s}
-	if got := fmt.Sprint(set.Fleet.Lifetimes(all, series.AfterGoAway, series.Lost), set.Fleet.Lifetimes(all, series.ByProxy)); got != "[3s 3s] [4s]" {
+	if got := fmt.Sprint(set.Mesh.Lifetimes(all, series.AfterGoAway, series.Lost), set.Mesh.Lifetimes(all, series.ClosedByProxy)); got != "[3s 3s] [4s]" {
 		t.Errorf("lifetimes %s", got)
 	}
-	ages := set.Fleet.Ages(series.Interval{From: 2 * s, To: 8 * s}, 3*s, 2*s)
+	ages := set.Mesh.Ages(series.Interval{From: 2 * s, To: 8 * s}, 3*s, 2*s)
 	if diff := cmp.Diff([]series.AgeColumn{{2 * s, []int{4, 0, 0, 0}}, {5 * s, []int{0, 0, 1, 0}}, {8 * s, []int{1, 1, 0, 1}}}, ages); diff != "" {
 		t.Error(diff)
 	}
@@ -189,29 +189,29 @@ func TestLivesAndAbsencesOfConnections(t *testing.T) {
 func TestAttemptsThatWereAccepted(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
-	f := recordingtest.NewFleet().Begin(0, "a").Reject(2*s, "ResourceExhausted", "a").Reject(3*s, "Unavailable", "a").Connect(5*s, "i0", "a")
+	f := recordingtest.NewConnectionEvents().Begin(0, "a").Reject(2*s, "ResourceExhausted", "a").Reject(3*s, "Unavailable", "a").Connect(5*s, "i0", "a")
 	refused, connected := f.Facts[1].Connection, f.Facts[3].Connection
 	refused.Replica, refused.TookNS, refused.AcceptedNS = "i1", int64(2*s), int64(s)
 	connected.TookNS, connected.AcceptedNS = int64(s), int64(s/4)
-	set := read(t, 10_000, series.FleetDefinitions(), f.Facts...)
+	set := read(t, 10_000, series.MeshDefinitions(), f.Facts...)
 	want := []series.Attempt{{Replica: "i1", To: 2 * s, Accepted: s}, {Replica: "i0", From: 4 * s, To: 5 * s, Accepted: 4*s + s/4, Admitted: true}}
-	if diff := cmp.Diff(want, set.Fleet.Attempts); diff != "" {
+	if diff := cmp.Diff(want, set.Mesh.Attempts); diff != "" {
 		t.Error(diff)
 	}
-	if got := set.Fleet.Connections[0].Admission; got != 3*s/4 {
+	if got := set.Mesh.Connections[0].Admission; got != 3*s/4 {
 		t.Errorf("admitted after %s, want 750ms", got)
 	}
 }
 
-func TestReplicasAreReadyForTheirTimes(t *testing.T) {
+func TestReplicaReadyIntervals(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
-	f := recordingtest.NewFleet().Replica(0, recording.ReplicaStarted, "i0", "i1").Replica(s, recording.ReplicaReady, "i0", "i1").
+	f := recordingtest.NewConnectionEvents().Replica(0, recording.ReplicaStarted, "i0", "i1").Replica(s, recording.ReplicaReady, "i0", "i1").
 		Replica(2*s, recording.ReplicaGone, "i0").Replica(3*s, recording.ReplicaReady, "i0").Replica(4*s, recording.ReplicaUnready, "i1")
-	f.Facts = append(f.Facts, recording.Fact{Replica: &recording.Replica{Name: "i1", Event: recording.ReplicaGone, AtNS: int64(5 * s), How: "eviction"}})
+	f.Facts = append(f.Facts, recording.Record{Replica: &recording.Replica{Name: "i1", Event: recording.ReplicaGone, AtNS: int64(5 * s), How: "eviction"}})
 	set := read(t, 6000, nil, f.Facts...)
 	var got []string
-	for _, r := range set.Fleet.Replicas {
+	for _, r := range set.Mesh.Replicas {
 		got = append(got, fmt.Sprintf("%s %v %t %s %s", r.Name, r.Ready, r.Ended(), r.Gone, r.How))
 	}
 	want := []string{"i0 [{1s 2s} {3s 6s}] false 2s ", "i1 [{1s 4s}] true 5s eviction"}
@@ -223,8 +223,8 @@ func TestReplicasAreReadyForTheirTimes(t *testing.T) {
 func TestLateTicksAreFoundByTheirTime(t *testing.T) {
 	t.Parallel()
 	set := read(t, 10_000, nil,
-		recording.Fact{T: at(5000), Late: &recording.Late{Sampler: recording.FleetSampler, ByNS: at(400), AtNS: at(3000)}},
-		recording.Fact{T: at(3000), Late: &recording.Late{Sampler: "metrics", ByNS: at(100)}},
+		recording.Record{T: at(5000), Late: &recording.LateTick{Sampler: recording.FleetSampler, ByNS: at(400), AtNS: at(3000)}},
+		recording.Record{T: at(3000), Late: &recording.LateTick{Sampler: "metrics", ByNS: at(100)}},
 	)
 	for _, tt := range []struct {
 		sampler    string
@@ -247,12 +247,12 @@ func TestLateTicksAreFoundByTheirTime(t *testing.T) {
 	}
 }
 
-func TestReadingsAreWhatAGaugeShows(t *testing.T) {
+func TestSampleEvery(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
-	f := recordingtest.NewFleet().Replica(0, recording.ReplicaReady, "i0", "i1").Begin(0, "a", "b").
+	f := recordingtest.NewConnectionEvents().Replica(0, recording.ReplicaReady, "i0", "i1").Begin(0, "a", "b").
 		Connect(1500*time.Millisecond, "i0", "a").Connect(3*s, "i1", "b")
-	set := read(t, 5000, series.FleetDefinitions(), f.Facts...)
+	set := read(t, 5000, series.MeshDefinitions(), f.Facts...)
 	for _, tt := range []struct{ name, series, want string }{
 		{"from the first point on", series.CoVName, "100@2s 0@3s 0@4s"},
 		{"a value that was there before", series.ConnectedName, "0@0s 0@1s 1@2s 2@3s 2@4s"},
@@ -262,7 +262,7 @@ func TestReadingsAreWhatAGaugeShows(t *testing.T) {
 			t.Fatal(err)
 		}
 		var out []string
-		for _, p := range got.Readings(series.Interval{To: 4500 * time.Millisecond}, s) {
+		for _, p := range got.SampleEvery(series.Interval{To: 4500 * time.Millisecond}, s) {
 			out = append(out, fmt.Sprintf("%s@%s", p.Value, p.T))
 		}
 		if strings.Join(out, " ") != tt.want {
@@ -271,19 +271,19 @@ func TestReadingsAreWhatAGaugeShows(t *testing.T) {
 	}
 }
 
-func TestFleetDefinitionsThatDoNotFitAreRefused(t *testing.T) {
+func TestInvalidMeshWindowsAreRejected(t *testing.T) {
 	t.Parallel()
-	value := func(*series.FleetState) (float64, bool) { return 0, true }
-	for _, from := range []series.FromFleet{{Value: value, Over: -1}, {Value: value, Every: -1}, {Value: value, Over: 1, Every: 1}} {
-		if _, err := tryRead(t, 0, []series.Definition{{Name: "x", Fleet: &from}}); err == nil {
+	value := func(*series.MeshState) (float64, bool) { return 0, true }
+	for _, from := range []series.FromMesh{{Value: value, Over: -1}, {Value: value, Every: -1}, {Value: value, Over: 1, Every: 1}} {
+		if _, err := tryRead(t, 0, []series.Definition{{Name: "x", Mesh: &from}}); err == nil {
 			t.Errorf("over %v, every %v is taken", from.Over, from.Every)
 		}
 	}
 }
 
 // history generates a random, consistent history of a few proxies and replicas.
-func history(t *rapid.T) (f *recordingtest.Fleet, end time.Duration) {
-	f = recordingtest.NewFleet()
+func history(t *rapid.T) (f *recordingtest.ConnectionEvents, end time.Duration) {
+	f = recordingtest.NewConnectionEvents()
 	state := map[string]string{} // by proxy: there, open or left
 	replicas := []string{"i0", "i1", "i2", ""}
 	for range rapid.IntRange(1, 60).Draw(t, "events") {
@@ -316,19 +316,19 @@ func history(t *rapid.T) (f *recordingtest.Fleet, end time.Duration) {
 
 // At any time, the mesh series must match a direct count of the open connections, the disconnected
 // proxies and the recent events.
-func TestSeriesOfAFleetCountEveryConnectionOnce(t *testing.T) {
+func TestMeshSeriesCountEveryConnectionOnce(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		f, end := history(rt)
-		set, err := series.Read(recordingtest.Of(t, end, f.Facts...), series.FleetDefinitions())
+		set, err := series.Read(recordingtest.NewReader(t, end, f.Facts...), series.MeshDefinitions())
 		if err != nil {
 			rt.Fatal(err)
 		}
-		if len(set.GapsOf([]string{recording.Connections}, series.Interval{To: end})) > 0 {
+		if len(set.GapsOf([]string{recording.ConnectionsResource}, series.Interval{To: end})) > 0 {
 			rt.Fatalf("gaps %v", set.Gaps)
 		}
 		at := time.Duration(rapid.Int64Range(0, int64(end)-1).Draw(rt, "at")) // before the end, where open intervals are closed
-		if set.Fleet == nil {
+		if set.Mesh == nil {
 			return
 		}
 		value := func(name string) float64 {
@@ -339,18 +339,18 @@ func TestSeriesOfAFleetCountEveryConnectionOnce(t *testing.T) {
 			p, _ := s.At(at)
 			return p.Value.Num
 		}
-		open, absent, ready := lives(set.Fleet, at)
+		open, absent, ready := lives(set.Mesh, at)
 		total := 0
 		for _, n := range open {
 			total += n
 		}
 		same(rt, "connected", value(series.ConnectedName), float64(total))
-		same(rt, "without", value(series.WithoutName), float64(absent))
+		same(rt, "without", value(series.WithoutControlPlaneName), float64(absent))
 		same(rt, "proxies", value(series.ProxiesName), float64(total+absent))
-		same(rt, "ready", value(series.ReadyName), float64(len(ready)))
+		same(rt, "ready", value(series.ReadyReplicasName), float64(len(ready)))
 		placed := 0
 		var loads []float64
-		for _, s := range set.Fleet.Loads {
+		for _, s := range set.Mesh.PerReplica {
 			name := strings.TrimPrefix(s.Name, series.ConnectionsToName(""))
 			p, _ := s.At(at)
 			same(rt, s.Name, p.Value.Num, float64(open[name]))
@@ -359,7 +359,7 @@ func TestSeriesOfAFleetCountEveryConnectionOnce(t *testing.T) {
 				loads = append(loads, p.Value.Num)
 			}
 		}
-		same(rt, "unplaced", value(series.UnplacedName), float64(total-placed))
+		same(rt, "unplaced", value(series.OnUnreadyReplicasName), float64(total-placed))
 		if placed > 0 {
 			same(rt, "CoV", value(series.CoVName), cov(loads))
 		}
@@ -377,14 +377,14 @@ func same(rt *rapid.T, what string, got, want float64) {
 }
 
 // lives returns the open connections, disconnected proxies and Ready replicas at one instant.
-func lives(f *series.Fleet, at time.Duration) (open map[string]int, absent int, ready map[string]bool) {
+func lives(f *series.ConnectionHistory, at time.Duration) (open map[string]int, absent int, ready map[string]bool) {
 	open, ready = map[string]int{}, map[string]bool{}
 	for _, c := range f.Connections {
-		if c.From <= at && (at < c.To || c.Because == series.StillOpen) {
+		if c.From <= at && (at < c.To || c.EndReason == series.StillOpen) {
 			open[c.Replica]++
 		}
 	}
-	for _, a := range f.Absences {
+	for _, a := range f.Disconnections {
 		if a.From <= at && at < a.To {
 			absent++
 		}
@@ -413,7 +413,7 @@ func cov(loads []float64) float64 {
 }
 
 // connects counts the connections made in (after, upTo].
-func connects(facts []recording.Fact, after, upTo time.Duration) int {
+func connects(facts []recording.Record, after, upTo time.Duration) int {
 	n := 0
 	for _, f := range facts {
 		if c := f.Connection; c != nil && c.Event == recording.Connected && time.Duration(c.AtNS) > after && time.Duration(c.AtNS) <= upTo {

@@ -20,8 +20,8 @@ var propertyDefs = []series.Definition{
 }
 
 // writes generates a random write history: each resource's versions, in order.
-func writes(t *rapid.T) map[string][]recording.Fact {
-	out := map[string][]recording.Fact{}
+func writes(t *rapid.T) map[string][]recording.Record {
+	out := map[string][]recording.Record{}
 	for i := range rapid.IntRange(1, 30).Draw(t, "writes") {
 		resource := rapid.SampledFrom(resources).Draw(t, "resource")
 		out[resource] = append(out[resource], object(0, resource, resource[:1], uint64(i+1), rapid.IntRange(0, 3).Draw(t, "size"), rapid.IntRange(0, 3).Draw(t, "available")))
@@ -31,7 +31,7 @@ func writes(t *rapid.T) map[string][]recording.Fact {
 
 // receive generates a random interleaving of the resources' watches. It returns the records and the
 // end time in milliseconds.
-func receive(t *rapid.T, history map[string][]recording.Fact) (facts []recording.Fact, endMS int) {
+func receive(t *rapid.T, history map[string][]recording.Record) (facts []recording.Record, endMS int) {
 	next := map[string]int{}
 	for {
 		var open []string
@@ -101,7 +101,7 @@ func TestJoinCoversTheWindowExactly(t *testing.T) {
 	})
 }
 
-func TestStoreOrderIsIndependentOfReceipts(t *testing.T) {
+func TestVersionOrderIsIndependentOfReceiptOrder(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		history := writes(rt)

@@ -32,7 +32,7 @@ type Definition struct {
 	// Traffic computes the series from a load client's request results.
 	Traffic *FromTraffic
 	// Mesh computes the series from the proxies' connections to istiod.
-	Fleet  *FromFleet
+	Mesh   *FromMesh
 	Derive *Derived
 }
 
@@ -42,7 +42,7 @@ type FromObject struct {
 	Resource  string
 	Namespace string
 	Value     func(*View) (Value, bool)
-	Gone      *Value
+	Deleted   *Value
 }
 
 // EachObject defines one series per object of a resource, named "<definition>/<namespace>/<name>".
@@ -52,7 +52,7 @@ type EachObject struct {
 	Resource string
 	Value    func(*View) (Value, bool)
 	// Deleted is the value after the object is deleted. nil keeps the last value.
-	Gone *Value
+	Deleted *Value
 	// Writes makes these event series with a point for every received version, even if the value is
 	// unchanged. Use it to count writes.
 	Writes bool
@@ -66,7 +66,7 @@ type SumOfObjects struct {
 	Namespace string
 	Value     func(*View) (float64, bool)
 	// Default, if set, is the sum when the recording has no object of the resource.
-	Unseen *float64
+	Default *float64
 }
 
 // FromLog defines an event series over a component's log. Each line that matches is an event, whose
@@ -83,8 +83,8 @@ type FromLog struct {
 // false to ignore a call.
 type FromCall struct {
 	Resource string
-	Value    func(*recording.Call) (Value, bool)
-	Holds    bool
+	Value    func(*recording.APICall) (Value, bool)
+	IsState  bool
 }
 
 // FromSample defines a state series over the samples of one metric. Resource, such as
@@ -136,7 +136,7 @@ func checkDefinitions(defs []Definition) error {
 	known := map[string]bool{}
 	for _, d := range defs {
 		sources := 0
-		for _, set := range []bool{d.Object != nil, d.Each != nil, d.Sum != nil, d.Log != nil, d.Call != nil, d.Sample != nil, d.Traffic != nil, d.Fleet != nil, d.Derive != nil} {
+		for _, set := range []bool{d.Object != nil, d.Each != nil, d.Sum != nil, d.Log != nil, d.Call != nil, d.Sample != nil, d.Traffic != nil, d.Mesh != nil, d.Derive != nil} {
 			if set {
 				sources++
 			}
@@ -147,8 +147,8 @@ func checkDefinitions(defs []Definition) error {
 		if known[d.Name] {
 			return fmt.Errorf("%w: %q is defined twice", ErrDefinition, d.Name)
 		}
-		if d.Fleet != nil && (d.Fleet.Over < 0 || d.Fleet.Every < 0 || d.Fleet.Over > 0 && d.Fleet.Every > 0) {
-			return fmt.Errorf("%w: %q counts over %v and every %v, expected one of them", ErrDefinition, d.Name, d.Fleet.Over, d.Fleet.Every)
+		if d.Mesh != nil && (d.Mesh.Over < 0 || d.Mesh.Every < 0 || d.Mesh.Over > 0 && d.Mesh.Every > 0) {
+			return fmt.Errorf("%w: %q counts over %v and every %v, expected one of them", ErrDefinition, d.Name, d.Mesh.Over, d.Mesh.Every)
 		}
 		if d.Derive != nil {
 			for _, name := range d.Derive.Inputs {
@@ -178,16 +178,16 @@ type builder struct {
 	// each holds the per-object series, by definition index and then by namespace/name.
 	each map[int]map[string]*Series
 	// meshEvents holds the proxy and replica events in order of receipt.
-	fleet []fleetEvent
+	meshEvents []meshEvent
 	// service collects data on istiod's Service if any mesh series is defined.
-	service    kubeproxy.Record
-	readsFleet bool
-	base       time.Time
+	service   kubeproxy.ServiceHistory
+	readsMesh bool
+	base      time.Time
 }
 
 func newBuilder(defs []Definition) *builder {
 	b := &builder{
-		set:         &Set{byName: map[string]*Series{}, Late: map[string]int{}, Signs: map[string]Signs{}},
+		set:         &Set{byName: map[string]*Series{}, Late: map[string]int{}, Heartbeats: map[string]Heartbeats{}},
 		defs:        defs,
 		byResource:  map[string][]int{},
 		byComponent: map[string][]int{},
@@ -215,7 +215,7 @@ func newBuilder(defs []Definition) *builder {
 			s.Kind, ref = Event, "log of "+d.Log.Component
 			b.byComponent[d.Log.Component] = append(b.byComponent[d.Log.Component], i)
 		case d.Call != nil:
-			if !d.Call.Holds {
+			if !d.Call.IsState {
 				s.Kind = Event
 			}
 			b.byCall[d.Call.Resource] = append(b.byCall[d.Call.Resource], i)
@@ -227,9 +227,9 @@ func newBuilder(defs []Definition) *builder {
 			b.bySample[d.Sample.Series] = append(b.bySample[d.Sample.Series], i)
 		case d.Traffic != nil:
 			s.Resources = []string{TrafficResource(d.Traffic.Client)}
-		case d.Fleet != nil:
-			s.Resources = []string{recording.Connections, undefinedPrefix + d.Name}
-			b.readsFleet = true
+		case d.Mesh != nil:
+			s.Resources = []string{recording.ConnectionsResource, undefinedPrefix + d.Name}
+			b.readsMesh = true
 		}
 		b.series, b.refs = append(b.series, s), append(b.refs, ref)
 		b.set.byName[d.Name] = s
@@ -238,7 +238,7 @@ func newBuilder(defs []Definition) *builder {
 	return b
 }
 
-func (b *builder) add(f *recording.Fact) error {
+func (b *builder) add(f *recording.Record) error {
 	switch {
 	case f.Object != nil:
 		return errors.Join(b.object(f.At(), f.Object), b.xdsSlice(f.At(), f.Object))
@@ -252,9 +252,9 @@ func (b *builder) add(f *recording.Fact) error {
 	case f.Traffic != nil:
 		b.traffic(f.At(), f.Traffic)
 	case f.Connection != nil:
-		b.fleet = append(b.fleet, fleetEvent{t: time.Duration(f.Connection.AtNS), connection: f.Connection})
+		b.meshEvents = append(b.meshEvents, meshEvent{t: time.Duration(f.Connection.AtNS), connection: f.Connection})
 	case f.Replica != nil:
-		b.fleet = append(b.fleet, fleetEvent{t: time.Duration(f.Replica.AtNS), replica: f.Replica})
+		b.meshEvents = append(b.meshEvents, meshEvent{t: time.Duration(f.Replica.AtNS), replica: f.Replica})
 	case f.Step != nil:
 		b.step(f.At(), f.Step)
 	case f.Gap != nil:
@@ -282,7 +282,7 @@ func (b *builder) object(t time.Duration, o *recording.Object) error {
 			continue
 		}
 		if b.defs[i].Each != nil {
-			b.one(i, t, o, &view)
+			b.addToObjectSeries(i, t, o, &view)
 			continue
 		}
 		from := b.defs[i].Object
@@ -294,10 +294,10 @@ func (b *builder) object(t time.Duration, o *recording.Object) error {
 			continue
 		}
 		if o.Change == recording.Deleted {
-			if from.Gone == nil {
+			if from.Deleted == nil {
 				continue
 			}
-			value = *from.Gone
+			value = *from.Deleted
 		}
 		if p := (Point{T: t, RV: o.RV, Value: value}); b.changes(i, p) {
 			p.Ref = fmt.Sprintf("%s/%s@%d", o.Resource, o.Name, o.RV)
@@ -308,17 +308,17 @@ func (b *builder) object(t time.Duration, o *recording.Object) error {
 }
 
 // addToObjectSeries adds an object's state to its own series of definition i.
-func (b *builder) one(i int, t time.Duration, o *recording.Object, view *View) {
+func (b *builder) addToObjectSeries(i int, t time.Duration, o *recording.Object, view *View) {
 	d := &b.defs[i]
 	value, ok := d.Each.Value(view)
 	if !ok {
 		return
 	}
 	if o.Change == recording.Deleted {
-		if d.Each.Gone == nil {
+		if d.Each.Deleted == nil {
 			return
 		}
-		value = *d.Each.Gone
+		value = *d.Each.Deleted
 	}
 	key := o.Namespace + "/" + o.Name
 	s := b.each[i][key]
@@ -352,7 +352,7 @@ func (b *builder) changes(i int, p Point) bool {
 }
 
 // sortByVersion sorts points by resourceVersion and merges consecutive equal values.
-func sorted(points []Point) []Point {
+func sortByVersion(points []Point) []Point {
 	sort.SliceStable(points, func(i, j int) bool { return points[i].RV < points[j].RV })
 	return slices.CompactFunc(points, func(a, b Point) bool { return a.Value == b.Value })
 }
@@ -375,7 +375,7 @@ func (b *builder) log(t time.Duration, l *recording.Log) {
 	}
 }
 
-func (b *builder) call(t time.Duration, c *recording.Call) {
+func (b *builder) call(t time.Duration, c *recording.APICall) {
 	for _, i := range b.byCall[c.Resource] {
 		if value, ok := b.defs[i].Call.Value(c); ok {
 			b.append(i, Point{T: t, Value: value, Ref: fmt.Sprintf("%s of %s/%s", c.Verb, c.Resource, c.Name)})
@@ -387,8 +387,8 @@ func (b *builder) sample(t time.Duration, s *recording.Sample) {
 	if s.AtNS != 0 {
 		t = time.Duration(s.AtNS)
 	}
-	if s.Series == recording.SignsOfLife {
-		b.sign(t, s)
+	if s.Series == recording.HeartbeatSeries {
+		b.addHeartbeat(t, s)
 	}
 	for _, i := range b.bySample[s.Series] {
 		if !subset(b.defs[i].Sample.Labels, s.Labels) {
@@ -412,7 +412,7 @@ func subset(want, got map[string]string) bool {
 	return true
 }
 
-func (b *builder) late(t time.Duration, l *recording.Late) {
+func (b *builder) late(t time.Duration, l *recording.LateTick) {
 	if l.AtNS != 0 {
 		t = time.Duration(l.AtNS)
 	}
@@ -420,9 +420,9 @@ func (b *builder) late(t time.Duration, l *recording.Late) {
 	b.set.lateness = append(b.set.lateness, Lateness{l.Sampler, Interval{t - time.Duration(l.ByNS), t}})
 }
 
-func (b *builder) step(t time.Duration, s *recording.Step) {
+func (b *builder) step(t time.Duration, s *recording.StepEvent) {
 	if s.Phase == "begin" {
-		b.set.Steps = append(b.set.Steps, Step{Name: s.Name, Begin: t})
+		b.set.Steps = append(b.set.Steps, ScriptStep{Name: s.Name, Begin: t})
 		return
 	}
 	for i := len(b.set.Steps) - 1; i >= 0; i-- {
@@ -437,23 +437,23 @@ func (b *builder) step(t time.Duration, s *recording.Step) {
 // traffic, mesh and derived series.
 func (b *builder) finish() (*Set, error) {
 	b.finishTraffic()
-	b.finishFleet()
+	b.finishMesh()
 	for i, s := range b.series {
 		if sum := b.sums[i]; sum != nil {
 			s.Points = sum.points()
 		}
 		if s.stored {
-			s.Points = sorted(s.Points)
+			s.Points = sortByVersion(s.Points)
 		}
 		if b.defs[i].Sample != nil {
-			s.Points = inTime(s.Points)
+			s.Points = sortByTime(s.Points)
 		}
 	}
 	for i := range b.defs {
 		for _, key := range slices.Sorted(maps.Keys(b.each[i])) {
 			s := b.each[i][key]
 			if s.Kind == State {
-				s.Points = sorted(s.Points)
+				s.Points = sortByVersion(s.Points)
 			}
 			b.set.Add(s)
 		}

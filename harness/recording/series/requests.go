@@ -13,7 +13,7 @@ import (
 func ShareName(client, version string) string { return client + ".share." + version }
 
 // SucceededName returns the name of the series that counts all requests served by a version.
-func AnsweredName(client, version string) string { return client + ".answered." + version }
+func SucceededName(client, version string) string { return client + ".answered." + version }
 
 // DueName returns the name of the series that counts all scheduled requests.
 func DueName(client string) string { return client + ".due" }
@@ -29,7 +29,7 @@ func FailedShareName(client string) string { return client + ".failed-share" }
 
 // OnTimeName returns the variant of FailedShareName or P99Name that covers only intervals sent on
 // schedule. Guard limits apply to this variant.
-func PunctualName(name string) string { return name + ".punctual" }
+func OnTimeName(name string) string { return name + ".punctual" }
 
 // FailureRateName returns the name of the series for failures per second with one cause, in a
 // sliding one-second window.
@@ -58,16 +58,16 @@ func RequestDefinitions(client string, versions ...string) []Definition {
 	for _, d := range out[2:] {
 		if d.Name == FailedShareName(client) || d.Name == P99Name(client) {
 			of := *d.Traffic
-			of.Punctual = true
-			out = append(out, Definition{Name: PunctualName(d.Name), Unit: d.Unit, Doc: d.Doc + ", of those sent when due", Traffic: &of})
+			of.OnTimeOnly = true
+			out = append(out, Definition{Name: OnTimeName(d.Name), Unit: d.Unit, Doc: d.Doc + ", of those sent when due", Traffic: &of})
 		}
 	}
 	for _, cause := range recording.Causes() {
 		out = append(out, def(FailureRateName(client, cause), "1/s", fmt.Sprintf("requests that failed within 1 s: %s", cause), second, PerSecond(CountFailed(cause))))
 	}
 	for _, version := range versions {
-		out = append(out, def(AnsweredName(client, version), "requests", "requests that "+version+" answered so far", Cumulative, CountAnswered(version)))
-		out = append(out, ShareOf(ShareName(client, version), client, version, second, errorBar)...)
+		out = append(out, def(SucceededName(client, version), "requests", "requests that "+version+" answered so far", Cumulative, CountSucceeded(version)))
+		out = append(out, ShareDefinitions(ShareName(client, version), client, version, second, errorBar)...)
 	}
 	return out
 }

@@ -85,7 +85,7 @@ type Series struct {
 func (s *Series) Stored() bool { return s.stored }
 
 // ScriptStep is one recorded step of the scenario's script.
-type Step struct {
+type ScriptStep struct {
 	Name       string
 	Begin, End time.Duration
 	Ended      bool
@@ -125,9 +125,9 @@ func (g Gap) Source() string {
 		return "value of " + name
 	}
 	switch g.Resource {
-	case recording.Delivered:
+	case recording.DeliveredResource:
 		return "stream from istiod"
-	case recording.Connections:
+	case recording.ConnectionsResource:
 		return "record of the proxies' connections"
 	}
 	return "watch of " + g.Resource
@@ -143,15 +143,15 @@ type Fault struct {
 type Set struct {
 	byName map[string]*Series
 	names  []string
-	Steps  []Step
+	Steps  []ScriptStep
 	Gaps   []Gap
 	Faults []Fault
 	// Traffic holds each load client's intervals, in order.
 	Traffic map[string][]Bin
 	// Mesh is the history of proxy connections and istiod replicas, or nil if none were recorded.
-	Fleet *Fleet
+	Mesh *ConnectionHistory
 	// Heartbeats holds the recorded heartbeats by component.
-	Signs map[string]Signs
+	Heartbeats map[string]Heartbeats
 	// Late counts sampler ticks that came too late, by sampler.
 	Late     map[string]int
 	lateness []Lateness
@@ -179,7 +179,7 @@ func (s *Set) Add(computed *Series) {
 
 // WithPrefix returns the series whose names start with prefix. They are sorted by name length and
 // then by name, so numeric suffixes are in order.
-func (s *Set) Beginning(prefix string) []*Series {
+func (s *Set) WithPrefix(prefix string) []*Series {
 	var out []*Series
 	for name, x := range s.byName {
 		if strings.HasPrefix(name, prefix) {
@@ -229,7 +229,7 @@ func (s *Set) Resolve(w Window) (Interval, bool) {
 }
 
 // Step returns the first step of that name, nil if the script did not reach it.
-func (s *Set) Step(name string) *Step {
+func (s *Set) Step(name string) *ScriptStep {
 	for i := range s.Steps {
 		if s.Steps[i].Name == name {
 			return &s.Steps[i]
@@ -305,7 +305,7 @@ func (s *Series) Changes(in Interval) []Point {
 
 // SampleEvery samples a state series at regular steps from the start of the interval, as if
 // scraping a gauge. T is the sample time. There are no samples before the first point.
-func (s *Series) Readings(in Interval, every time.Duration) []Point {
+func (s *Series) SampleEvery(in Interval, every time.Duration) []Point {
 	changes := s.Changes(in)
 	if s.Kind != State || every <= 0 || len(changes) == 0 {
 		return nil
@@ -326,7 +326,7 @@ func (s *Series) Readings(in Interval, every time.Duration) []Point {
 }
 
 // JointState holds the values of several series from T to Until.
-type Joint struct {
+type JointState struct {
 	T, Until time.Duration
 	RV       uint64
 	// Points holds the current point of each series, in the order passed to Join.
@@ -337,7 +337,7 @@ type Joint struct {
 // It orders by resourceVersion if all series have one. Changes from the same object version form a
 // single state. Receipt times are replaced by their running maximum, so a lagging watch cannot
 // produce a negative duration.
-func (s *Set) Join(in Interval, names ...string) ([]Joint, error) {
+func (s *Set) Join(in Interval, names ...string) ([]JointState, error) {
 	tracks := make([]*Series, len(names))
 	stored := true
 	for i, name := range names {
@@ -354,11 +354,11 @@ func (s *Set) Join(in Interval, names ...string) ([]Joint, error) {
 	moves := merge(tracks, stored, in.To)
 	begin := 0 // first point of the current joint state
 	for i, m := range moves {
-		if i > begin && !together(moves[begin:i], m, stored) {
+		if i > begin && !sameJointState(moves[begin:i], m, stored) {
 			j.state(stored)
 			begin = i
 		}
-		j.move(m)
+		j.advance(m)
 	}
 	if len(moves) > 0 {
 		j.state(stored)
@@ -377,10 +377,10 @@ type joiner struct {
 	known int
 	clock time.Duration
 	last  uint64
-	out   []Joint
+	out   []JointState
 }
 
-func (j *joiner) move(m move) {
+func (j *joiner) advance(m trackPoint) {
 	j.clock, j.last = max(j.clock, m.point.T), m.point.RV
 	if !j.seen[m.track] {
 		j.seen[m.track] = true
@@ -395,7 +395,7 @@ func (j *joiner) state(stored bool) {
 	if j.known < len(j.now) {
 		return
 	}
-	next := Joint{T: max(j.clock, j.in.From), Points: slices.Clone(j.now)}
+	next := JointState{T: max(j.clock, j.in.From), Points: slices.Clone(j.now)}
 	if stored {
 		next.RV = j.last
 	}
@@ -408,15 +408,15 @@ func (j *joiner) state(stored bool) {
 	j.out = append(j.out, next)
 }
 
-type move struct {
+type trackPoint struct {
 	track int
 	point Point
 }
 
 // sameJointState reports whether next comes from the same object version or record as the preceding
 // points, and belongs to a different series.
-func together(before []move, next move, stored bool) bool {
-	if slices.ContainsFunc(before, func(m move) bool { return m.track == next.track }) {
+func sameJointState(before []trackPoint, next trackPoint, stored bool) bool {
+	if slices.ContainsFunc(before, func(m trackPoint) bool { return m.track == next.track }) {
 		return false
 	}
 	if stored {
@@ -427,8 +427,8 @@ func together(before []move, next move, stored bool) bool {
 
 // merge returns the points of all series received up to until, sorted by resourceVersion if stored
 // is true and by receipt time otherwise. Each series keeps its own order.
-func merge(tracks []*Series, stored bool, until time.Duration) []move {
-	var moves []move
+func merge(tracks []*Series, stored bool, until time.Duration) []trackPoint {
+	var moves []trackPoint
 	for i, tr := range tracks {
 		var clock time.Duration
 		for _, p := range tr.Points {
@@ -438,7 +438,7 @@ func merge(tracks []*Series, stored bool, until time.Duration) []move {
 			if clock = max(clock, p.T); !stored {
 				p.T = clock
 			}
-			moves = append(moves, move{i, p})
+			moves = append(moves, trackPoint{i, p})
 		}
 	}
 	sort.SliceStable(moves, func(a, b int) bool {

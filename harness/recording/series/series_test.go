@@ -23,12 +23,12 @@ const (
 )
 
 // object returns the record of an object with spec.replicas and status.availableReplicas.
-func object(ms int, resource, name string, rv uint64, size, available int) recording.Fact {
+func object(ms int, resource, name string, rv uint64, size, available int) recording.Record {
 	body := fmt.Sprintf(`{"metadata":{"name":%q},"spec":{"replicas":%d},"status":{"availableReplicas":%d}}`, name, size, available)
-	return recording.Fact{T: at(ms), Object: &recording.Object{Change: recording.Modified, Resource: resource, Namespace: "n", Name: name, RV: rv, Body: json.RawMessage(body)}}
+	return recording.Record{T: at(ms), Object: &recording.Object{Change: recording.Modified, Resource: resource, Namespace: "n", Name: name, RV: rv, Body: json.RawMessage(body)}}
 }
 
-func changed(f recording.Fact, c recording.Change) recording.Fact {
+func changed(f recording.Record, c recording.Change) recording.Record {
 	f.Object.Change = c
 	return f
 }
@@ -50,7 +50,7 @@ func available(name, resource string) series.Definition {
 }
 
 // read builds a recording that ends at endMS and computes its series.
-func read(t testing.TB, endMS int, defs []series.Definition, facts ...recording.Fact) *series.Set {
+func read(t testing.TB, endMS int, defs []series.Definition, facts ...recording.Record) *series.Set {
 	t.Helper()
 	set, err := tryRead(t, endMS, defs, facts...)
 	if err != nil {
@@ -59,9 +59,9 @@ func read(t testing.TB, endMS int, defs []series.Definition, facts ...recording.
 	return set
 }
 
-func tryRead(t testing.TB, endMS int, defs []series.Definition, facts ...recording.Fact) (*series.Set, error) {
+func tryRead(t testing.TB, endMS int, defs []series.Definition, facts ...recording.Record) (*series.Set, error) {
 	t.Helper()
-	return series.Read(recordingtest.Of(t, time.Duration(at(endMS)), facts...), defs)
+	return series.Read(recordingtest.NewReader(t, time.Duration(at(endMS)), facts...), defs)
 }
 
 // pointsOf formats a series' points as "value@ms".
@@ -83,7 +83,7 @@ func list(points []series.Point) string {
 }
 
 // joined formats joint states as "values[from-until]".
-func joined(states []series.Joint) string {
+func joined(states []series.JointState) string {
 	var out []string
 	for _, st := range states {
 		var values []string
@@ -95,16 +95,16 @@ func joined(states []series.Joint) string {
 	return strings.Join(out, " ")
 }
 
-func step(ms int, name, phase, fault string) recording.Fact {
-	return recording.Fact{T: at(ms), Step: &recording.Step{Name: name, Phase: phase, Error: fault}}
+func step(ms int, name, phase, fault string) recording.Record {
+	return recording.Record{T: at(ms), Step: &recording.StepEvent{Name: name, Phase: phase, Error: fault}}
 }
 
-func log(ms int, component, line string) recording.Fact {
-	return recording.Fact{T: at(ms), Log: &recording.Log{Component: component, Line: line}}
+func log(ms int, component, line string) recording.Record {
+	return recording.Record{T: at(ms), Log: &recording.Log{Component: component, Line: line}}
 }
 
-func sample(ms int, name string, value float64, labels map[string]string) recording.Fact {
-	return recording.Fact{T: at(ms), Sample: &recording.Sample{Series: name, Labels: labels, Value: value}}
+func sample(ms int, name string, value float64, labels map[string]string) recording.Record {
+	return recording.Record{T: at(ms), Sample: &recording.Sample{Series: name, Labels: labels, Value: value}}
 }
 
 func TestSeriesHoldTheChangesOfTheirSource(t *testing.T) {
@@ -121,7 +121,7 @@ func TestSeriesHoldTheChangesOfTheirSource(t *testing.T) {
 		return d
 	}
 	withGone := size("s", replicaSets)
-	withGone.Object.Gone = &gone
+	withGone.Object.Deleted = &gone
 	inNamespace := size("s", replicaSets)
 	inNamespace.Object.Namespace = "other"
 	logs := func(expression string) series.Definition {
@@ -129,98 +129,98 @@ func TestSeriesHoldTheChangesOfTheirSource(t *testing.T) {
 	}
 	second := logs(`x`)
 	second.Log.Process = 2
-	of := func(process int, f recording.Fact) recording.Fact {
+	of := func(process int, f recording.Record) recording.Record {
 		f.Log.Process = process
 		return f
 	}
 	for name, c := range map[string]struct {
 		def   series.Definition
-		facts []recording.Fact
+		facts []recording.Record
 		want  string
 	}{
 		"lines of one of several processes": {
 			second,
-			[]recording.Fact{of(1, log(1, "c", "x")), of(2, log(2, "c", "x")), log(3, "c", "x")},
+			[]recording.Record{of(1, log(1, "c", "x")), of(2, log(2, "c", "x")), log(3, "c", "x")},
 			"x@2",
 		},
 		"lines of any process": {
 			logs(`x`),
-			[]recording.Fact{of(1, log(1, "c", "x")), of(2, log(2, "c", "x")), log(3, "c", "x")},
+			[]recording.Record{of(1, log(1, "c", "x")), of(2, log(2, "c", "x")), log(3, "c", "x")},
 			"x@1 x@2 x@3",
 		},
 		"each change is a point": {
 			size("s", replicaSets),
-			[]recording.Fact{object(1, replicaSets, "a", 1, 2, 0), object(2, replicaSets, "a", 2, 20, 0)},
+			[]recording.Record{object(1, replicaSets, "a", 1, 2, 0), object(2, replicaSets, "a", 2, 20, 0)},
 			"2@1 20@2",
 		},
 		"equal values are merged, the first stays": {
 			size("s", replicaSets),
-			[]recording.Fact{object(1, replicaSets, "a", 1, 2, 0), object(2, replicaSets, "a", 2, 2, 1), object(3, replicaSets, "a", 3, 2, 2), object(4, replicaSets, "a", 4, 3, 2)},
+			[]recording.Record{object(1, replicaSets, "a", 1, 2, 0), object(2, replicaSets, "a", 2, 2, 1), object(3, replicaSets, "a", 3, 2, 2), object(4, replicaSets, "a", 4, 3, 2)},
 			"2@1 3@4",
 		},
 		"a value that comes back is a point again": {
 			size("s", replicaSets),
-			[]recording.Fact{object(1, replicaSets, "a", 1, 2, 0), object(2, replicaSets, "a", 2, 3, 0), object(3, replicaSets, "a", 3, 2, 0)},
+			[]recording.Record{object(1, replicaSets, "a", 1, 2, 0), object(2, replicaSets, "a", 2, 3, 0), object(3, replicaSets, "a", 3, 2, 0)},
 			"2@1 3@2 2@3",
 		},
 		"objects of a list are put in the store's order": {
 			size("s", replicaSets),
-			[]recording.Fact{changed(object(1, replicaSets, "a", 9, 3, 0), recording.Listed), changed(object(2, replicaSets, "b", 5, 2, 0), recording.Listed)},
+			[]recording.Record{changed(object(1, replicaSets, "a", 9, 3, 0), recording.Listed), changed(object(2, replicaSets, "b", 5, 2, 0), recording.Listed)},
 			"2@2 3@1",
 		},
 		"the value of the list is not repeated when it is listed anew": {
 			size("s", replicaSets),
-			[]recording.Fact{object(1, replicaSets, "a", 1, 2, 0), changed(object(9, replicaSets, "a", 1, 2, 0), recording.Listed)},
+			[]recording.Record{object(1, replicaSets, "a", 1, 2, 0), changed(object(9, replicaSets, "a", 1, 2, 0), recording.Listed)},
 			"2@1",
 		},
 		"other resources are left out": {
 			size("s", replicaSets),
-			[]recording.Fact{object(1, rollouts, "a", 1, 2, 0)},
+			[]recording.Record{object(1, rollouts, "a", 1, 2, 0)},
 			"",
 		},
 		"other namespaces are left out": {
 			inNamespace,
-			[]recording.Fact{object(1, replicaSets, "a", 1, 2, 0)},
+			[]recording.Record{object(1, replicaSets, "a", 1, 2, 0)},
 			"",
 		},
 		"objects that the series is not about are left out": {
 			named(size("s", replicaSets), "b"),
-			[]recording.Fact{object(1, replicaSets, "a", 1, 2, 0), object(2, replicaSets, "b", 2, 3, 0)},
+			[]recording.Record{object(1, replicaSets, "a", 1, 2, 0), object(2, replicaSets, "b", 2, 3, 0)},
 			"3@2",
 		},
 		"a deleted object has the value of what is gone": {
 			withGone,
-			[]recording.Fact{object(1, replicaSets, "a", 1, 2, 0), changed(object(2, replicaSets, "a", 2, 2, 0), recording.Deleted)},
+			[]recording.Record{object(1, replicaSets, "a", 1, 2, 0), changed(object(2, replicaSets, "a", 2, 2, 0), recording.Deleted)},
 			"2@1 0@2",
 		},
 		"without such a value the last one stays": {
 			size("s", replicaSets),
-			[]recording.Fact{object(1, replicaSets, "a", 1, 2, 0), changed(object(2, replicaSets, "a", 2, 7, 0), recording.Deleted)},
+			[]recording.Record{object(1, replicaSets, "a", 1, 2, 0), changed(object(2, replicaSets, "a", 2, 7, 0), recording.Deleted)},
 			"2@1",
 		},
 		"an event is the first group": {
 			logs(`reason=(\w+) n=(\d+)`),
-			[]recording.Fact{log(1, "c", "x reason=Done n=1"), log(2, "c", "nothing"), log(3, "d", "reason=Other n=1")},
+			[]recording.Record{log(1, "c", "x reason=Done n=1"), log(2, "c", "nothing"), log(3, "d", "reason=Other n=1")},
 			"Done@1",
 		},
 		"an event without a group is the match": {
 			logs(`Aborted`),
-			[]recording.Fact{log(1, "c", "RolloutAborted now")},
+			[]recording.Record{log(1, "c", "RolloutAborted now")},
 			"Aborted@1",
 		},
 		"equal events are not merged": {
 			logs(`x`),
-			[]recording.Fact{log(1, "c", "x"), log(2, "c", "x")},
+			[]recording.Record{log(1, "c", "x"), log(2, "c", "x")},
 			"x@1 x@2",
 		},
 		"samples by name": {
 			series.Definition{Name: "s", Sample: &series.FromSample{Series: "queue"}},
-			[]recording.Fact{sample(1, "queue", 1.5, nil), sample(2, "other", 2, nil), sample(3, "queue", 1.5, nil), sample(4, "queue", 3, nil)},
+			[]recording.Record{sample(1, "queue", 1.5, nil), sample(2, "other", 2, nil), sample(3, "queue", 1.5, nil), sample(4, "queue", 3, nil)},
 			"1.5@1 3@4",
 		},
 		"samples by labels": {
 			series.Definition{Name: "s", Sample: &series.FromSample{Series: "queue", Labels: map[string]string{"pod": "a"}}},
-			[]recording.Fact{
+			[]recording.Record{
 				sample(1, "queue", 1, map[string]string{"pod": "a", "node": "x"}), sample(2, "queue", 2, map[string]string{"pod": "b"}), sample(3, "queue", 3, nil),
 			},
 			"1@1",
@@ -241,7 +241,7 @@ func TestSeriesHoldTheChangesOfTheirSource(t *testing.T) {
 
 func TestMemoryIsBoundedByChanges(t *testing.T) {
 	t.Parallel()
-	var facts []recording.Fact
+	var facts []recording.Record
 	for i := range 5000 {
 		facts = append(facts, object(i, replicaSets, "a", uint64(i+1), 1+i/2500, i))
 	}
@@ -275,7 +275,7 @@ func TestPointsNameTheObjectVersion(t *testing.T) {
 
 // The VirtualService watch delivers weight 100 (version 12) before the ReplicaSet watch delivers 20
 // available pods (version 11). Join must not show weight 100 with fewer than 20 pods.
-func TestStoreOrderOutranksReceiptOrder(t *testing.T) {
+func TestVersionOrderOutranksReceiptOrder(t *testing.T) {
 	t.Parallel()
 	defs := []series.Definition{size("weight", virtualServices), available("available", replicaSets)}
 	set := read(t, 100, defs,
@@ -298,7 +298,7 @@ func TestJoin(t *testing.T) {
 		{Name: "load", Derive: &series.Derived{Inputs: []string{"weight", "available"}, Value: func(in []float64) float64 { return in[0] / max(in[1], 1) }}},
 		{Name: "mixed", Derive: &series.Derived{Inputs: []string{"weight", "queue"}, Value: func(in []float64) float64 { return in[0] + in[1] }}},
 	}
-	facts := []recording.Fact{
+	facts := []recording.Record{
 		object(10, virtualServices, "d", 1, 0, 0), object(20, replicaSets, "a", 2, 20, 20),
 		object(30, replicaSets, "a", 3, 2, 1), object(40, virtualServices, "d", 4, 100, 0), object(50, replicaSets, "a", 5, 20, 2),
 		sample(15, "queue", 7, nil), sample(45, "queue", 9, nil),
@@ -376,17 +376,17 @@ func TestChanges(t *testing.T) {
 	}
 }
 
-func TestTheRecordingsOwnFactsAreKept(t *testing.T) {
+func TestStepsGapsAndFaultsAreKept(t *testing.T) {
 	t.Parallel()
 	set := read(t, 100, nil,
 		step(1, "deploy", "begin", ""), step(5, "deploy", "end", ""),
 		step(6, "roll back", "begin", ""), step(7, "escape", "begin", ""), step(9, "roll back", "end", "v1 promoted: not reached within 1m0s"),
 		step(20, "deploy", "begin", ""), step(30, "stray", "end", ""),
-		recording.Fact{T: at(40), Gap: &recording.Gap{Resource: replicaSets, FromNS: at(31), ToNS: at(39), Lossless: true, Reason: "the server closed the watch"}},
-		recording.Fact{T: at(41), Late: &recording.Late{Sampler: "traffic", ByNS: 5}}, recording.Fact{T: at(42), Late: &recording.Late{Sampler: "traffic", ByNS: 6}},
-		recording.Fact{T: at(50), Fault: &recording.Fault{What: "kwok", Detail: "exited"}},
-		recording.Fact{T: at(51), Call: &recording.Call{Verb: "patch", Resource: rollouts, Name: "drill"}})
-	steps := []series.Step{
+		recording.Record{T: at(40), Gap: &recording.Gap{Resource: replicaSets, FromNS: at(31), ToNS: at(39), Lossless: true, Reason: "the server closed the watch"}},
+		recording.Record{T: at(41), Late: &recording.LateTick{Sampler: "traffic", ByNS: 5}}, recording.Record{T: at(42), Late: &recording.LateTick{Sampler: "traffic", ByNS: 6}},
+		recording.Record{T: at(50), Fault: &recording.Fault{What: "kwok", Detail: "exited"}},
+		recording.Record{T: at(51), Call: &recording.APICall{Verb: "patch", Resource: rollouts, Name: "drill"}})
+	steps := []series.ScriptStep{
 		{Name: "deploy", Begin: ms(1), End: ms(5), Ended: true},
 		{Name: "roll back", Begin: ms(6), End: ms(9), Ended: true, Error: "v1 promoted: not reached within 1m0s"},
 		{Name: "escape", Begin: ms(7)},
@@ -442,7 +442,7 @@ func TestTheRecordingsOwnFactsAreKept(t *testing.T) {
 	}
 }
 
-func TestDefinitionsThatDoNotFitAreRefused(t *testing.T) {
+func TestInvalidDefinitionsAreRejected(t *testing.T) {
 	t.Parallel()
 	derived := func(name string, value func([]float64) float64, inputs ...string) series.Definition {
 		return series.Definition{Name: name, Derive: &series.Derived{Inputs: inputs, Value: value}}
@@ -473,7 +473,7 @@ func TestDefinitionsThatDoNotFitAreRefused(t *testing.T) {
 	}
 }
 
-func TestAnObjectThatIsNoneEndsTheReading(t *testing.T) {
+func TestUndecodableObjectIsAnError(t *testing.T) {
 	t.Parallel()
 	bad := object(1, replicaSets, "a", 7, 2, 0)
 	bad.Object.Body = json.RawMessage(`{"spec":{"replicas":"two"}}`)
@@ -507,13 +507,13 @@ func TestValues(t *testing.T) {
 	}
 }
 
-func TestCallsAreEventsOrHold(t *testing.T) {
+func TestCallSeriesAreEventsOrStates(t *testing.T) {
 	t.Parallel()
-	call := func(ms int, resource string, code int) recording.Fact {
-		return recording.Fact{T: at(ms), Call: &recording.Call{Verb: "create", Resource: resource, Name: "n/p", Code: code}}
+	call := func(ms int, resource string, code int) recording.Record {
+		return recording.Record{T: at(ms), Call: &recording.APICall{Verb: "create", Resource: resource, Name: "n/p", Code: code}}
 	}
 	for holds, want := range map[bool]string{false: "429@10 429@40 201@50", true: "429@10 201@50"} {
-		def := series.Definition{Name: "s", Call: &series.FromCall{Resource: "pods/eviction", Holds: holds, Value: func(c *recording.Call) (series.Value, bool) {
+		def := series.Definition{Name: "s", Call: &series.FromCall{Resource: "pods/eviction", IsState: holds, Value: func(c *recording.APICall) (series.Value, bool) {
 			return series.Number(float64(c.Code)), c.Code != 0
 		}}}
 		set := read(t, 100, []series.Definition{def},

@@ -40,7 +40,7 @@ type slice struct {
 
 // xdsSlice records o if it is an EndpointSlice of istiod's Service.
 func (b *builder) xdsSlice(t time.Duration, o *recording.Object) error {
-	if o.Resource != EndpointSlices || o.Namespace != xdsNamespace || !b.readsFleet {
+	if o.Resource != EndpointSlices || o.Namespace != xdsNamespace || !b.readsMesh {
 		return nil
 	}
 	var s slice
@@ -50,7 +50,7 @@ func (b *builder) xdsSlice(t time.Duration, o *recording.Object) error {
 	if s.Metadata.Labels["kubernetes.io/service-name"] != xdsService || s.AddressType != "IPv4" {
 		return nil
 	}
-	c := kubeproxy.Change{At: t, Slice: o.Name, Listed: o.Change == recording.Listed}
+	c := kubeproxy.SliceChange{At: t, Slice: o.Name, Listed: o.Change == recording.Listed}
 	if o.Change != recording.Deleted {
 		for _, e := range s.Endpoints {
 			is := func(condition *bool, unknown bool) bool {
@@ -70,10 +70,10 @@ func (b *builder) xdsSlice(t time.Duration, o *recording.Object) error {
 
 // kubeProxy records a kube-proxy log line at the line's own timestamp.
 func (b *builder) kubeProxy(l *recording.Log) {
-	if l.Component != kubeproxy.Component || !b.readsFleet {
+	if l.Component != kubeproxy.Component || !b.readsMesh {
 		return
 	}
 	if said, ok := kubeproxy.Parse(l.Line, b.base); ok {
-		b.service.Said = append(b.service.Said, said)
+		b.service.Log = append(b.service.Log, said)
 	}
 }

@@ -48,8 +48,8 @@ func (s *sum) add(t time.Duration, o *recording.Object, view *View) {
 
 // points returns an initial 0 followed by the totals in resourceVersion order.
 func (s *sum) points() []Point {
-	if !s.seen && s.from.Unseen != nil {
-		return []Point{{Value: Number(*s.from.Unseen), Ref: "no " + s.from.Resource}}
+	if !s.seen && s.from.Default != nil {
+		return []Point{{Value: Number(*s.from.Default), Ref: "no " + s.from.Resource}}
 	}
 	if !s.seen {
 		return nil

@@ -24,64 +24,64 @@ func sumOf(name, resource string) series.Definition {
 }
 
 // done sets an object's phase to "Done", which excludes it from sumOf.
-func done(f recording.Fact) recording.Fact {
+func done(f recording.Record) recording.Record {
 	f.Object.Body = json.RawMessage(strings.Replace(string(f.Object.Body), `"status":{`, `"status":{"phase":"Done",`, 1))
 	return f
 }
 
-func in(f recording.Fact, namespace string) recording.Fact {
+func in(f recording.Record, namespace string) recording.Record {
 	f.Object.Namespace = namespace
 	return f
 }
 
-func TestSumsHoldTheTotalsInStoreOrder(t *testing.T) {
+func TestSumsAreInVersionOrder(t *testing.T) {
 	t.Parallel()
-	one := func(ms int, name string, rv uint64) recording.Fact { return object(ms, pods, name, rv, 1, 0) }
+	one := func(ms int, name string, rv uint64) recording.Record { return object(ms, pods, name, rv, 1, 0) }
 	inNamespace := sumOf("s", pods)
 	inNamespace.Sum.Namespace = "n"
 	for name, c := range map[string]struct {
 		def   series.Definition
-		facts []recording.Fact
+		facts []recording.Record
 		want  string
 	}{
 		"each object counts": {
 			sumOf("s", pods),
-			[]recording.Fact{one(1, "a", 1), one(2, "b", 2), one(3, "c", 3)},
+			[]recording.Record{one(1, "a", 1), one(2, "b", 2), one(3, "c", 3)},
 			"0@0 1@1 2@2 3@3",
 		},
 		"an object counts once, however often it is written": {
 			sumOf("s", pods),
-			[]recording.Fact{one(1, "a", 1), one(2, "a", 2), changed(one(3, "a", 2), recording.Listed), one(4, "b", 3)},
+			[]recording.Record{one(1, "a", 1), one(2, "a", 2), changed(one(3, "a", 2), recording.Listed), one(4, "b", 3)},
 			"0@0 1@1 2@4",
 		},
 		"an object counts with its value": {
 			sumOf("s", pods),
-			[]recording.Fact{object(1, pods, "a", 1, 5, 0), object(2, pods, "b", 2, 2, 0), object(3, pods, "a", 3, 1, 0)},
+			[]recording.Record{object(1, pods, "a", 1, 5, 0), object(2, pods, "b", 2, 2, 0), object(3, pods, "a", 3, 1, 0)},
 			"0@0 5@1 7@2 3@3",
 		},
 		"a deleted object counts no more": {
 			sumOf("s", pods),
-			[]recording.Fact{one(1, "a", 1), one(2, "b", 2), changed(one(3, "a", 3), recording.Deleted), changed(one(4, "b", 4), recording.Deleted)},
+			[]recording.Record{one(1, "a", 1), one(2, "b", 2), changed(one(3, "a", 3), recording.Deleted), changed(one(4, "b", 4), recording.Deleted)},
 			"0@0 1@1 2@2 1@3 0@4",
 		},
 		"an object that comes back counts again": {
 			sumOf("s", pods),
-			[]recording.Fact{one(1, "a", 1), changed(one(2, "a", 2), recording.Deleted), changed(one(3, "a", 3), recording.Added)},
+			[]recording.Record{one(1, "a", 1), changed(one(2, "a", 2), recording.Deleted), changed(one(3, "a", 3), recording.Added)},
 			"0@0 1@1 0@2 1@3",
 		},
 		"an object that was never seen is not taken away": {
 			sumOf("s", pods),
-			[]recording.Fact{changed(one(1, "a", 1), recording.Deleted), one(2, "b", 2)},
+			[]recording.Record{changed(one(1, "a", 1), recording.Deleted), one(2, "b", 2)},
 			"0@0 1@2",
 		},
 		"an object can stop counting, and begin again": {
 			sumOf("s", pods),
-			[]recording.Fact{one(1, "a", 1), one(2, "b", 2), done(one(3, "a", 3)), one(4, "a", 4), done(one(5, "b", 5)), changed(done(one(6, "b", 6)), recording.Deleted)},
+			[]recording.Record{one(1, "a", 1), one(2, "b", 2), done(one(3, "a", 3)), one(4, "a", 4), done(one(5, "b", 5)), changed(done(one(6, "b", 6)), recording.Deleted)},
 			"0@0 1@1 2@2 1@3 2@4 1@5",
 		},
 		"a list is by name, its totals in the store's order": {
 			sumOf("s", pods),
-			[]recording.Fact{
+			[]recording.Record{
 				changed(object(1, pods, "a", 9, 1, 0), recording.Listed), changed(object(2, pods, "b", 5, 2, 0), recording.Listed), changed(object(3, pods, "c", 3, 4, 0), recording.Listed),
 				object(4, pods, "d", 10, 8, 0),
 			},
@@ -89,37 +89,37 @@ func TestSumsHoldTheTotalsInStoreOrder(t *testing.T) {
 		},
 		"two objects that vanish at one list's version are one point": {
 			sumOf("s", pods),
-			[]recording.Fact{one(1, "a", 1), one(2, "b", 2), one(3, "c", 3), changed(one(8, "a", 7), recording.Deleted), changed(one(9, "c", 7), recording.Deleted)},
+			[]recording.Record{one(1, "a", 1), one(2, "b", 2), one(3, "c", 3), changed(one(8, "a", 7), recording.Deleted), changed(one(9, "c", 7), recording.Deleted)},
 			"0@0 1@1 2@2 3@3 1@9",
 		},
 		"one that comes and one that goes at one version leave no point": {
 			sumOf("s", pods),
-			[]recording.Fact{one(1, "a", 1), one(2, "b", 7), changed(one(3, "a", 7), recording.Deleted)},
+			[]recording.Record{one(1, "a", 1), one(2, "b", 7), changed(one(3, "a", 7), recording.Deleted)},
 			"0@0 1@1",
 		},
 		"other namespaces are left out": {
 			inNamespace,
-			[]recording.Fact{one(1, "a", 1), in(one(2, "b", 2), "m"), changed(in(one(3, "a", 3), "m"), recording.Deleted), one(4, "b", 4)},
+			[]recording.Record{one(1, "a", 1), in(one(2, "b", 2), "m"), changed(in(one(3, "a", 3), "m"), recording.Deleted), one(4, "b", 4)},
 			"0@0 1@1 2@4",
 		},
 		"the same name in two namespaces is two objects": {
 			sumOf("s", pods),
-			[]recording.Fact{one(1, "a", 1), in(one(2, "a", 2), "m"), changed(one(3, "a", 3), recording.Deleted)},
+			[]recording.Record{one(1, "a", 1), in(one(2, "a", 2), "m"), changed(one(3, "a", 3), recording.Deleted)},
 			"0@0 1@1 2@2 1@3",
 		},
 		"objects that do not count are a 0 all the same": {
 			sumOf("s", pods),
-			[]recording.Fact{done(one(1, "a", 1))},
+			[]recording.Record{done(one(1, "a", 1))},
 			"0@0",
 		},
 		"a resource that was never seen has no points": {
 			sumOf("s", pods),
-			[]recording.Fact{object(1, replicaSets, "a", 1, 1, 0)},
+			[]recording.Record{object(1, replicaSets, "a", 1, 1, 0)},
 			"",
 		},
 		"a namespace that was never seen has no points": {
 			inNamespace,
-			[]recording.Fact{in(one(1, "a", 1), "m")},
+			[]recording.Record{in(one(1, "a", 1), "m")},
 			"",
 		},
 	} {
@@ -132,9 +132,9 @@ func TestSumsHoldTheTotalsInStoreOrder(t *testing.T) {
 	}
 }
 
-func TestSumsNameWhatChangedThem(t *testing.T) {
+func TestSumPointsReferenceTheirObject(t *testing.T) {
 	t.Parallel()
-	gone := func(ms int, name string) recording.Fact {
+	gone := func(ms int, name string) recording.Record {
 		return changed(object(ms, pods, name, 7, 1, 0), recording.Deleted)
 	}
 	set := read(t, 10, []series.Definition{
@@ -234,11 +234,11 @@ func TestSumsRecount(t *testing.T) {
 // store is a naive in-memory store of pods and ReplicaSets.
 type store struct {
 	sizes  map[string]float64 // of the existing objects that count
-	writes []recording.Fact   // the first has version 1
+	writes []recording.Record // the first has version 1
 	totals [][2]float64       // of pods and ReplicaSets, after each write
 }
 
-func key(f recording.Fact) string {
+func key(f recording.Record) string {
 	return f.Object.Resource + "/" + f.Object.Namespace + "/" + f.Object.Name
 }
 
@@ -269,9 +269,9 @@ func (s *store) write(t *rapid.T) {
 
 // relist returns the records of a recorder that saw writes[:from] and relists at version to: the
 // existing objects by name, then the deletions at the list's version.
-func relist(writes []recording.Fact, from, to int) []recording.Fact {
-	exist := func(n int) map[string]recording.Fact {
-		out := map[string]recording.Fact{}
+func relist(writes []recording.Record, from, to int) []recording.Record {
+	exist := func(n int) map[string]recording.Record {
+		out := map[string]recording.Record{}
 		for _, f := range writes[:n] {
 			if out[key(f)] = f; f.Object.Change == recording.Deleted {
 				delete(out, key(f))
@@ -279,13 +279,13 @@ func relist(writes []recording.Fact, from, to int) []recording.Fact {
 		}
 		return out
 	}
-	copied := func(f recording.Fact, c recording.Change) recording.Fact {
+	copied := func(f recording.Record, c recording.Change) recording.Record {
 		o := *f.Object
 		f.Object, o.Change = &o, c
 		return f
 	}
 	now := exist(to)
-	var out, gone []recording.Fact
+	var out, gone []recording.Record
 	for _, k := range slices.Sorted(maps.Keys(now)) {
 		out = append(out, copied(now[k], recording.Listed))
 	}
@@ -300,8 +300,8 @@ func relist(writes []recording.Fact, from, to int) []recording.Fact {
 	return append(out, gone...)
 }
 
-func byResource(writes []recording.Fact) map[string][]recording.Fact {
-	out := map[string][]recording.Fact{}
+func byResource(writes []recording.Record) map[string][]recording.Record {
+	out := map[string][]recording.Record{}
 	for _, f := range writes {
 		out[f.Object.Resource] = append(out[f.Object.Resource], f)
 	}
@@ -310,7 +310,7 @@ func byResource(writes []recording.Fact) map[string][]recording.Fact {
 
 func TestSumsAreBoundedByChanges(t *testing.T) {
 	t.Parallel()
-	var facts []recording.Fact
+	var facts []recording.Record
 	for i := range 5000 {
 		facts = append(facts, object(i, pods, fmt.Sprint("pod-", i%10), uint64(i+1), 1, i))
 	}

@@ -78,7 +78,7 @@ func put[K comparable](counts map[K]int64, key K, n int64) {
 
 // Succeeded returns the number of requests served by the given versions, or by all if none are
 // given.
-func (t *Tally) Answered(versions ...string) int64 {
+func (t *Tally) Succeeded(versions ...string) int64 {
 	var sum int64
 	for version, n := range t.Versions {
 		if len(versions) == 0 || slices.Contains(versions, version) {
@@ -117,7 +117,7 @@ type CauseCount struct {
 }
 
 // CausesByFrequency returns the failure counts by cause, most frequent first.
-func (t *Tally) CausesByNumber() []CauseCount {
+func (t *Tally) CausesByFrequency() []CauseCount {
 	counts := map[recording.Cause]int64{}
 	for kind, n := range t.Failures {
 		counts[kind.Cause] += n

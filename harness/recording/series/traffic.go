@@ -21,7 +21,7 @@ type FromTraffic struct {
 	Over   time.Duration
 	// OnTimeOnly excludes intervals that were sent late, because the burst from a delayed client is
 	// not the servers' fault. A window with less than half of its intervals left yields no point.
-	Punctual bool
+	OnTimeOnly bool
 }
 
 // Cumulative is the FromTraffic.Over that covers everything since the client started.
@@ -37,8 +37,8 @@ func CountDue() TrafficValue {
 }
 
 // CountSucceeded counts the requests served by the given versions, or by all if none are given.
-func CountAnswered(versions ...string) TrafficValue {
-	return func(t *Tally) (float64, bool) { return float64(t.Answered(versions...)), true }
+func CountSucceeded(versions ...string) TrafficValue {
+	return func(t *Tally) (float64, bool) { return float64(t.Succeeded(versions...)), true }
 }
 
 // CountFailed counts the failures with the given causes. Without arguments it counts all except
@@ -65,24 +65,24 @@ func PercentFailed(causes ...recording.Cause) TrafficValue {
 
 // PercentSucceeded computes the percentage of scheduled requests that a version served. It
 // estimates the version's traffic weight, within ShareLowerBound and ShareUpperBound.
-func PercentAnswered(version string) TrafficValue {
+func PercentSucceeded(version string) TrafficValue {
 	return func(t *Tally) (float64, bool) {
-		return 100 * float64(t.Answered(version)) / float64(t.Due), t.Due > 0
+		return 100 * float64(t.Succeeded(version)) / float64(t.Due), t.Due > 0
 	}
 }
 
 // ShareLowerBound computes the lower bound of the binomial confidence interval of PercentSucceeded.
-func LeastAnswered(version string, level float64) TrafficValue {
+func ShareLowerBound(version string, level float64) TrafficValue {
 	return func(t *Tally) (float64, bool) {
-		low, _ := stats.ClopperPearson(t.Answered(version), t.Due, level)
+		low, _ := stats.ClopperPearson(t.Succeeded(version), t.Due, level)
 		return 100 * low, t.Due > 0
 	}
 }
 
 // ShareUpperBound computes the upper bound of the binomial confidence interval of PercentSucceeded.
-func MostAnswered(version string, level float64) TrafficValue {
+func ShareUpperBound(version string, level float64) TrafficValue {
 	return func(t *Tally) (float64, bool) {
-		_, high := stats.ClopperPearson(t.Answered(version), t.Due, level)
+		_, high := stats.ClopperPearson(t.Succeeded(version), t.Due, level)
 		return 100 * high, t.Due > 0
 	}
 }
@@ -99,16 +99,16 @@ func LatencyMS(q float64) TrafficValue {
 
 // ShareDefinitions defines the series NAME for a version's share of requests, and NAME.low and
 // NAME.high for its binomial confidence interval at level.
-func ShareOf(name, client, version string, over time.Duration, level float64) []Definition {
+func ShareDefinitions(name, client, version string, over time.Duration, level float64) []Definition {
 	def := func(suffix, doc string, value TrafficValue) Definition {
 		return Definition{Name: name + suffix, Unit: "%", Doc: doc, Traffic: &FromTraffic{Client: client, Value: value, Over: over}}
 	}
 	what := fmt.Sprintf("share of the requests due that %s answered within %s", version, over)
 	at := fmt.Sprintf("binomial interval at %.6g %%, ", 100*level)
 	return []Definition{
-		def("", what, PercentAnswered(version)),
-		def(".low", at+"lower end: "+what, LeastAnswered(version, level)),
-		def(".high", at+"upper end: "+what, MostAnswered(version, level)),
+		def("", what, PercentSucceeded(version)),
+		def(".low", at+"lower end: "+what, ShareLowerBound(version, level)),
+		def(".high", at+"upper end: "+what, ShareUpperBound(version, level)),
 	}
 }
 
@@ -127,12 +127,12 @@ func (b *Bin) Late() time.Duration { return time.Duration(b.LateNS) }
 
 // MaxSendDelay is the longest delay at which a request still counts as on time. It is half of a 100
 // ms interval; a later request may belong to the next one.
-const Tardy = 50 * time.Millisecond
+const MaxSendDelay = 50 * time.Millisecond
 
 // IsOnTime reports whether bins[i] and its predecessor were both sent on time. The predecessor
 // matters because a burst loads the servers for longer than it lasts.
-func Punctual(bins []Bin, i int) bool {
-	return bins[i].Late() <= Tardy && (i == 0 || bins[i-1].Late() <= Tardy)
+func IsOnTime(bins []Bin, i int) bool {
+	return bins[i].Late() <= MaxSendDelay && (i == 0 || bins[i-1].Late() <= MaxSendDelay)
 }
 
 // Ref returns a description of the bin for Point.Ref.
@@ -140,10 +140,10 @@ func (b *Bin) Ref() string { return fmt.Sprintf("requests of %s, interval %d", b
 
 // IsConsistent reports whether the bin has a positive length and a result for every scheduled
 // request.
-func (b *Bin) Sound() bool { return b.FromNS < b.ToNS && b.Due >= 0 && b.told() == b.Due }
+func (b *Bin) IsConsistent() bool { return b.FromNS < b.ToNS && b.Due >= 0 && b.counted() == b.Due }
 
 // counted returns the number of responses plus failures, or -1 if any count is negative.
-func (b *Bin) told() int64 {
+func (b *Bin) counted() int64 {
 	var sum int64
 	for _, a := range b.Answers {
 		if a.N < 0 {
@@ -171,7 +171,7 @@ func (s *Set) EdgeBins(client string, in Interval) []Bin {
 }
 
 // OverlappingBins returns the client's bins that overlap in.
-func (s *Set) AnyBins(client string, in Interval) []Bin {
+func (s *Set) OverlappingBins(client string, in Interval) []Bin {
 	return s.bins(client, func(b Interval) bool { return b.overlaps(in) })
 }
 
@@ -201,12 +201,12 @@ func (b *builder) finishTraffic() {
 	for _, client := range sortedKeys(b.set.Traffic) {
 		bins := b.set.Traffic[client]
 		slices.SortStableFunc(bins, func(x, y Bin) int { return cmp.Compare(x.Seq, y.Seq) })
-		b.set.Gaps = append(b.set.Gaps, unknown(client, bins, b.set.End)...)
+		b.set.Gaps = append(b.set.Gaps, trafficGaps(client, bins, b.set.End)...)
 	}
 	tracks := map[track][]int{}
 	for i, d := range b.defs {
 		if d.Traffic != nil {
-			key := track{d.Traffic.Client, d.Traffic.Over, d.Traffic.Punctual}
+			key := track{d.Traffic.Client, d.Traffic.Over, d.Traffic.OnTimeOnly}
 			tracks[key] = append(tracks[key], i)
 		}
 	}
@@ -230,7 +230,7 @@ func (b *builder) slide(key track, readers []int) {
 	tally, oldest := NewTally(), 0
 	for i := range bins {
 		span := bins[i].Span()
-		counts := func(i int) bool { return !key.punctual || Punctual(bins, i) }
+		counts := func(i int) bool { return !key.punctual || IsOnTime(bins, i) }
 		if counts(i) {
 			tally.Add(&bins[i])
 		}
@@ -248,7 +248,7 @@ func (b *builder) slide(key track, readers []int) {
 		b.points(readers, tally, Point{T: span.To, Ref: bins[i].Ref()})
 	}
 	for _, i := range readers { // a faulty client may report times out of order
-		b.series[i].Points = inTime(b.series[i].Points)
+		b.series[i].Points = sortByTime(b.series[i].Points)
 	}
 }
 
@@ -262,18 +262,18 @@ func (b *builder) points(readers []int, tally *Tally, at Point) {
 }
 
 // sortByTime sorts points by time and merges consecutive equal values.
-func inTime(points []Point) []Point {
+func sortByTime(points []Point) []Point {
 	slices.SortStableFunc(points, func(a, b Point) int { return cmp.Compare(a.T, b.T) })
 	return slices.CompactFunc(points, func(a, b Point) bool { return a.Value == b.Value })
 }
 
 // binTolerance is the allowed distance between consecutive bins, since the client's clock is
 // converted separately for each. Missing bins are detected by sequence number.
-const seam = time.Millisecond
+const binTolerance = time.Millisecond
 
 // trafficGaps returns the periods in which a client's results are unknown: before its first bin,
 // after its last, where bins are missing or overlap, and where counts do not add up.
-func unknown(client string, bins []Bin, end time.Duration) []Gap {
+func trafficGaps(client string, bins []Bin, end time.Duration) []Gap {
 	var out []Gap
 	gap := func(from, to time.Duration, reason string, args ...any) {
 		out = append(out, Gap{Resource: TrafficResource(client), From: min(from, to), To: max(from, to), Reason: fmt.Sprintf(reason, args...)})
@@ -285,8 +285,8 @@ func unknown(client string, bins []Bin, end time.Duration) []Gap {
 	for i := range bins {
 		b := &bins[i]
 		span := b.Span()
-		if !b.Sound() {
-			gap(span.From, span.To, "interval %d has %d requests due, and tells of %d", b.Seq, b.Due, b.told())
+		if !b.IsConsistent() {
+			gap(span.From, span.To, "interval %d has %d requests due, and tells of %d", b.Seq, b.Due, b.counted())
 		}
 		switch {
 		case i == 0:
@@ -294,7 +294,7 @@ func unknown(client string, bins []Bin, end time.Duration) []Gap {
 			gap(covered, span.From, "interval %d is there twice", b.Seq)
 		case b.Seq != bins[i-1].Seq+1:
 			gap(covered, span.From, "intervals %d to %d are missing", bins[i-1].Seq+1, b.Seq-1)
-		case max(span.From-covered, covered-span.From) > seam:
+		case max(span.From-covered, covered-span.From) > binTolerance:
 			gap(covered, span.From, "interval %d does not follow on interval %d", b.Seq, bins[i-1].Seq)
 		}
 		covered = max(covered, span.To)

@@ -17,10 +17,10 @@ import (
 )
 
 // bin returns the record of the client grpc's 100 ms interval number seq.
-func bin(seq int, answers map[string]int64, failures map[recording.Cause]int64) recording.Fact {
+func bin(seq int, answers map[string]int64, failures map[recording.Cause]int64) recording.Record {
 	tr := &recording.Traffic{Client: "grpc", Seq: int64(seq), FromNS: at(100 * seq), ToNS: at(100 * (seq + 1))}
 	for version, n := range answers {
-		tr.Answers = append(tr.Answers, recording.Answer{Version: version, Pod: version + "-0", N: n})
+		tr.Answers = append(tr.Answers, recording.PodResponses{Version: version, Pod: version + "-0", N: n})
 		tr.Latency = append(tr.Latency, recording.Bucket{US: 1000, N: n})
 		tr.Due += n
 	}
@@ -28,7 +28,7 @@ func bin(seq int, answers map[string]int64, failures map[recording.Cause]int64) 
 		tr.Failures = append(tr.Failures, recording.Failure{Cause: cause, N: n})
 		tr.Due += n
 	}
-	return recording.Fact{T: tr.ToNS, Traffic: tr}
+	return recording.Record{T: tr.ToNS, Traffic: tr}
 }
 
 type (
@@ -55,7 +55,7 @@ func points(t *testing.T, set *series.Set, name string) string {
 
 func TestTrafficSeries(t *testing.T) {
 	t.Parallel()
-	facts := []recording.Fact{
+	facts := []recording.Record{
 		bin(0, answers{"v1": 8, "v2": 2}, nil),
 		bin(1, answers{"v1": 5}, failures{recording.NoEndpoint: 5}),
 		bin(2, answers{"v1": 9}, failures{recording.ClientRace: 1}),
@@ -67,13 +67,13 @@ func TestTrafficSeries(t *testing.T) {
 		want  string
 	}{
 		"due so far":                {series.Cumulative, series.CountDue(), "0@0s 10@100ms 20@200ms 30@300ms 40@400ms"},
-		"answered so far":           {series.Cumulative, series.CountAnswered(), "0@0s 10@100ms 15@200ms 24@300ms 34@400ms"},
-		"answered by v2 so far":     {series.Cumulative, series.CountAnswered("v2"), "0@0s 2@100ms 12@400ms"},
+		"answered so far":           {series.Cumulative, series.CountSucceeded(), "0@0s 10@100ms 15@200ms 24@300ms 34@400ms"},
+		"answered by v2 so far":     {series.Cumulative, series.CountSucceeded("v2"), "0@0s 2@100ms 12@400ms"},
 		"failed so far, but races":  {series.Cumulative, series.CountFailed(), "0@0s 5@200ms"},
 		"races so far":              {series.Cumulative, series.CountFailed(recording.ClientRace), "0@0s 1@300ms"},
 		"failed in each interval":   {0, series.CountFailed(), "0@100ms 5@200ms 0@300ms"},
 		"failed each second":        {0, series.PerSecond(series.CountFailed()), "0@100ms 50@200ms 0@300ms"},
-		"share of v2 in 200 ms":     {ms(200), series.PercentAnswered("v2"), "10@200ms 0@300ms 50@400ms"},
+		"share of v2 in 200 ms":     {ms(200), series.PercentSucceeded("v2"), "10@200ms 0@300ms 50@400ms"},
 		"failed in 200 ms, percent": {ms(200), series.PercentFailed(), "25@200ms 0@400ms"},
 		"as long as two and a half": {ms(250), series.CountDue(), "20@200ms"},
 		"longer than the recording": {time.Second, series.CountDue(), ""},
@@ -86,13 +86,13 @@ func TestTrafficSeries(t *testing.T) {
 	}
 }
 
-func TestShareOfHasItsInterval(t *testing.T) {
+func TestShareHasConfidenceInterval(t *testing.T) {
 	t.Parallel()
-	var facts []recording.Fact
+	var facts []recording.Record
 	for i := range 10 {
 		facts = append(facts, bin(i, answers{"v1": 24, "v2": 6}, nil))
 	}
-	set := read(t, 1000, series.ShareOf("v2", "grpc", "v2", time.Second, 0.95), facts...)
+	set := read(t, 1000, series.ShareDefinitions("v2", "grpc", "v2", time.Second, 0.95), facts...)
 	for name, want := range map[string]string{"v2": "20@1s", "v2.low": "15.6231@1s", "v2.high": "24.9804@1s"} {
 		if got := points(t, set, name); got != want {
 			t.Errorf("%s is %s, want %s", name, got, want)
@@ -100,14 +100,14 @@ func TestShareOfHasItsInterval(t *testing.T) {
 	}
 }
 
-func TestIntervalsAreReadInTheirOwnOrder(t *testing.T) {
+func TestBinsAreSortedBySequence(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
-		var facts []recording.Fact
+		var facts []recording.Record
 		for i := range rapid.IntRange(1, 20).Draw(rt, "bins") {
 			facts = append(facts, bin(i, answers{"v1": rapid.Int64Range(0, 9).Draw(rt, "n")}, nil))
 		}
-		defs := []series.Definition{traffic("a", series.Cumulative, series.CountAnswered()), traffic("b", ms(300), series.CountDue())}
+		defs := []series.Definition{traffic("a", series.Cumulative, series.CountSucceeded()), traffic("b", ms(300), series.CountDue())}
 		want := read(t, 100*len(facts), defs, facts...)
 		shuffled := rapid.Permutation(facts).Draw(rt, "order")
 		for i := range shuffled {
@@ -125,36 +125,36 @@ func TestIntervalsAreReadInTheirOwnOrder(t *testing.T) {
 	})
 }
 
-func TestWhatIsNotKnownOfRequestsIsAGap(t *testing.T) {
+func TestMissingRequestDataIsAGap(t *testing.T) {
 	t.Parallel()
 	unsound := bin(1, answers{"v1": 3}, nil)
 	unsound.Traffic.Due = 5
-	negative := bin(1, answers{"v1": 3}, failures{recording.Other: -3})
+	negative := bin(1, answers{"v1": 3}, failures{recording.OtherCause: -3})
 	apart := bin(1, answers{"v1": 3}, nil)
 	apart.Traffic.FromNS += at(50)
-	later := func(f recording.Fact) recording.Fact {
+	later := func(f recording.Record) recording.Record {
 		f.Traffic.FromNS, f.Traffic.ToNS = f.Traffic.FromNS+at(1000), f.Traffic.ToNS+at(1000)
 		return f
 	}
 	empty := bin(1, nil, nil)
 	empty.Traffic.ToNS = empty.Traffic.FromNS
-	whole := []recording.Fact{bin(0, answers{"v1": 3}, nil), bin(1, answers{"v1": 3}, nil), bin(2, answers{"v1": 3}, nil)}
+	whole := []recording.Record{bin(0, answers{"v1": 3}, nil), bin(1, answers{"v1": 3}, nil), bin(2, answers{"v1": 3}, nil)}
 	for name, c := range map[string]struct {
-		facts []recording.Fact
+		facts []recording.Record
 		end   int
 		want  string
 	}{
 		"whole":                      {whole, 300, ""},
 		"the end is missing":         {whole, 500, "300.000001ms to 500ms: interval 2 was its last"},
-		"the begin is missing":       {[]recording.Fact{later(bin(0, nil, nil))}, 1100, "0s to 999.999999ms: its first interval begins then"},
-		"one is missing":             {[]recording.Fact{whole[0], whole[2]}, 300, "100ms to 200ms: intervals 1 to 1 are missing"},
-		"one is there twice":         {[]recording.Fact{whole[0], whole[1], whole[1], whole[2]}, 300, "100ms to 200ms: interval 1 is there twice"},
-		"sums do not fit":            {[]recording.Fact{whole[0], unsound, whole[2]}, 300, "100ms to 200ms: interval 1 has 5 requests due, and tells of 3"},
-		"a number is below zero":     {[]recording.Fact{whole[0], negative, whole[2]}, 300, "100ms to 200ms: interval 1 has 0 requests due, and tells of -1"},
-		"a hole between two":         {[]recording.Fact{whole[0], apart, whole[2]}, 300, "100ms to 150ms: interval 1 does not follow on interval 0"},
-		"an interval without length": {[]recording.Fact{whole[0], empty}, 100, "100ms to 100ms: interval 1 has 0 requests due, and tells of 0"},
+		"the begin is missing":       {[]recording.Record{later(bin(0, nil, nil))}, 1100, "0s to 999.999999ms: its first interval begins then"},
+		"one is missing":             {[]recording.Record{whole[0], whole[2]}, 300, "100ms to 200ms: intervals 1 to 1 are missing"},
+		"one is there twice":         {[]recording.Record{whole[0], whole[1], whole[1], whole[2]}, 300, "100ms to 200ms: interval 1 is there twice"},
+		"sums do not fit":            {[]recording.Record{whole[0], unsound, whole[2]}, 300, "100ms to 200ms: interval 1 has 5 requests due, and tells of 3"},
+		"a number is below zero":     {[]recording.Record{whole[0], negative, whole[2]}, 300, "100ms to 200ms: interval 1 has 0 requests due, and tells of -1"},
+		"a hole between two":         {[]recording.Record{whole[0], apart, whole[2]}, 300, "100ms to 150ms: interval 1 does not follow on interval 0"},
+		"an interval without length": {[]recording.Record{whole[0], empty}, 100, "100ms to 100ms: interval 1 has 0 requests due, and tells of 0"},
 	} {
-		set := read(t, c.end, []series.Definition{traffic("a", series.Cumulative, series.CountAnswered())}, c.facts...)
+		set := read(t, c.end, []series.Definition{traffic("a", series.Cumulative, series.CountSucceeded())}, c.facts...)
 		var got []string
 		for _, g := range set.GapsOf([]string{series.TrafficResource("grpc")}, series.Interval{To: set.End}) {
 			got = append(got, fmt.Sprintf("%s to %s: %s", g.From, g.To, g.Reason))
@@ -173,7 +173,7 @@ func anyBins(rt *rapid.T) []series.Bin {
 		for range rapid.IntRange(0, 4).Draw(rt, "answers") {
 			n := rapid.Int64Range(1, 50).Draw(rt, "n")
 			version := rapid.SampledFrom([]string{"v1", "v2"}).Draw(rt, "version")
-			tr.Answers = append(tr.Answers, recording.Answer{Version: version, Pod: version + rapid.SampledFrom([]string{"-0", "-1"}).Draw(rt, "pod"), N: n})
+			tr.Answers = append(tr.Answers, recording.PodResponses{Version: version, Pod: version + rapid.SampledFrom([]string{"-0", "-1"}).Draw(rt, "pod"), N: n})
 			tr.Latency = append(tr.Latency, recording.Bucket{US: recording.BucketOf(rapid.Int64Range(0, 1e7).Draw(rt, "us")), N: n})
 			tr.Due += n
 		}
@@ -195,12 +195,12 @@ func TestRequestsAreConserved(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		bins := anyBins(rt)
 		tally := series.Sum(bins)
-		if got := tally.Answered() + tally.Failed() + tally.Failed(recording.ClientRace); got != tally.Due {
+		if got := tally.Succeeded() + tally.Failed() + tally.Failed(recording.ClientRace); got != tally.Due {
 			rt.Fatalf("%d answered or failed, %d were due", got, tally.Due)
 		}
 		var due, pods int64
 		for i := range bins {
-			if !bins[i].Sound() {
+			if !bins[i].IsConsistent() {
 				rt.Fatalf("interval %d is not sound", i)
 			}
 			due += bins[i].Due
@@ -208,7 +208,7 @@ func TestRequestsAreConserved(t *testing.T) {
 		for _, n := range tally.Pods {
 			pods += n
 		}
-		if due != tally.Due || pods != tally.Answered() || tally.Latency.N() != tally.Answered() {
+		if due != tally.Due || pods != tally.Succeeded() || tally.Latency.N() != tally.Succeeded() {
 			rt.Fatalf("%d due, %d by pods, %d latencies in %+v", due, pods, tally.Latency.N(), tally)
 		}
 	})
@@ -233,7 +233,7 @@ func TestMergedIntervalsAreOneInterval(t *testing.T) {
 	})
 }
 
-func TestATallyThatSlidIsOneMadeAnew(t *testing.T) {
+func TestSlidingTallyEqualsFreshTally(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		bins := anyBins(rt)
@@ -275,16 +275,16 @@ func TestQuantilesAreWithinTheirBucket(t *testing.T) {
 
 func TestSamplesAreInTheOrderOfTheirMeasurement(t *testing.T) {
 	t.Parallel()
-	sample := func(receivedMS, measuredMS int, value float64) recording.Fact {
-		return recording.Fact{T: at(receivedMS), Sample: &recording.Sample{Series: "delivered_weight", Value: value, AtNS: at(measuredMS)}}
+	sample := func(receivedMS, measuredMS int, value float64) recording.Record {
+		return recording.Record{T: at(receivedMS), Sample: &recording.Sample{Series: "delivered_weight", Value: value, AtNS: at(measuredMS)}}
 	}
-	defs := []series.Definition{{Name: "w", Sample: &series.FromSample{Series: "delivered_weight", Resource: recording.Delivered}}}
+	defs := []series.Definition{{Name: "w", Sample: &series.FromSample{Series: "delivered_weight", Resource: recording.DeliveredResource}}}
 	set := read(t, 100, defs, sample(10, 3, 5), sample(11, 2, 5), sample(12, 1, 0), sample(20, 15, 20), sample(21, 14, 5))
 	if got, want := points(t, set, "w"), "0@1ms 5@2ms 20@15ms"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	rapid.Check(t, func(rt *rapid.T) {
-		var facts []recording.Fact
+		var facts []recording.Record
 		for i := range rapid.IntRange(1, 20).Draw(rt, "samples") {
 			facts = append(facts, sample(100+i, rapid.IntRange(1, 50).Draw(rt, "at"), float64(rapid.IntRange(0, 2).Draw(rt, "value"))))
 		}
@@ -311,11 +311,11 @@ func TestSamplesAreInTheOrderOfTheirMeasurement(t *testing.T) {
 	})
 }
 
-func TestGapsOfASamplesSourceAreThoseOfItsSeries(t *testing.T) {
+func TestSampleSeriesInheritsSourceGaps(t *testing.T) {
 	t.Parallel()
-	gap := recording.Fact{T: at(30), Gap: &recording.Gap{Resource: recording.Delivered, FromNS: at(20), ToNS: at(30), Reason: "max_age"}}
+	gap := recording.Record{T: at(30), Gap: &recording.Gap{Resource: recording.DeliveredResource, FromNS: at(20), ToNS: at(30), Reason: "max_age"}}
 	defs := []series.Definition{
-		{Name: "with", Sample: &series.FromSample{Series: "s", Resource: recording.Delivered}},
+		{Name: "with", Sample: &series.FromSample{Series: "s", Resource: recording.DeliveredResource}},
 		{Name: "without", Sample: &series.FromSample{Series: "s"}},
 	}
 	set := read(t, 100, defs, gap)
@@ -328,7 +328,7 @@ func TestGapsOfASamplesSourceAreThoseOfItsSeries(t *testing.T) {
 			t.Errorf("%s a resource there are %d gaps, want %d", name, got, want)
 		}
 	}
-	for resource, want := range map[string]string{recording.Delivered: "stream from istiod", "pods": "watch of pods", series.TrafficResource("http"): "count of the requests of client http"} {
+	for resource, want := range map[string]string{recording.DeliveredResource: "stream from istiod", "pods": "watch of pods", series.TrafficResource("http"): "count of the requests of client http"} {
 		if got := (series.Gap{Resource: resource}).Source(); got != want {
 			t.Errorf("the gap of %s is one of the %s, want %s", resource, got, want)
 		}

@@ -135,7 +135,7 @@ type CurrentMetric struct {
 
 // HasCondition reports whether the condition of the given type has the given status ("True",
 // "False" or "Unknown").
-func (v *View) Is(condition, status string) bool {
+func (v *View) HasCondition(condition, status string) bool {
 	for _, c := range v.Status.Conditions {
 		if c.Type == condition {
 			return c.Status == status

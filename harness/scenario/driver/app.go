@@ -14,15 +14,15 @@ import (
 // Ways in which the test application handles SIGTERM.
 const (
 	// OnTermDrain stops accepting requests, finishes those in flight, and exits.
-	Drain = "drain"
+	OnTermDrain = "drain"
 	// OnTermExit exits immediately.
-	Exit = "exit"
+	OnTermExit = "exit"
 	// OnTermLinger keeps serving for a while and then drains.
-	Linger = "linger"
+	OnTermLinger = "linger"
 )
 
 // AppConfig configures the test application that runs in real (not simulated) workload pods.
-type App struct {
+type AppConfig struct {
 	// ReadyAfter is how long the application runs before it is ready. ReadySlots staggers
 	// readiness: the pod with the k-th of ReadySlots consecutive IP addresses waits an extra (k+1)
 	// x ReadyEvery.
@@ -55,8 +55,8 @@ const drainTime = 5 * time.Second
 // ConfigureRealPods adapts a pod template written for simulated pods to a cluster with kubelets. It
 // adds the test application and its probe, and removes the readiness gate that scripts control. On
 // other clusters it does nothing.
-func (s *Stage) Furnish(t *corev1.PodTemplateSpec, app App) {
-	if !s.On.Has(cluster.Kubelet) {
+func (s *Driver) ConfigureRealPods(t *corev1.PodTemplateSpec, app AppConfig) {
+	if !s.Capabilities.Has(cluster.Kubelet) {
 		return
 	}
 	delete(t.Annotations, cluster.LingerAnnotation)
@@ -82,14 +82,14 @@ func (s *Stage) Furnish(t *corev1.PodTemplateSpec, app App) {
 }
 
 // env returns the environment variables that configure the application.
-func (a App) env() []corev1.EnvVar {
+func (a AppConfig) env() []corev1.EnvVar {
 	onTerm := a.OnTerm
 	if onTerm == "" {
-		onTerm = Drain
+		onTerm = OnTermDrain
 	}
 	out := []corev1.EnvVar{
-		FromField("POD_NAME", "metadata.name"), FromField("POD_IP", "status.podIP"),
-		FromField("VERSION", "metadata.labels['"+VersionLabel+"']"), FromField("TEMPLATE_HASH", "metadata.labels['"+a.HashLabel+"']"),
+		EnvFromField("POD_NAME", "metadata.name"), EnvFromField("POD_IP", "status.podIP"),
+		EnvFromField("VERSION", "metadata.labels['"+VersionLabel+"']"), EnvFromField("TEMPLATE_HASH", "metadata.labels['"+a.HashLabel+"']"),
 		{Name: "READY_DELAY", Value: a.ReadyAfter.String()}, {Name: "ON_TERM", Value: onTerm},
 		{Name: "CONCURRENCY", Value: strconv.Itoa(a.Concurrency)}, {Name: "WORK", Value: a.Work.String()},
 	}
@@ -103,25 +103,25 @@ func (a App) env() []corev1.EnvVar {
 }
 
 // EnvFromField returns an environment variable that is set from a pod field by the downward API.
-func FromField(name, path string) corev1.EnvVar {
+func EnvFromField(name, path string) corev1.EnvVar {
 	return corev1.EnvVar{Name: name, ValueFrom: &corev1.EnvVarSource{FieldRef: &corev1.ObjectFieldSelector{FieldPath: path}}}
 }
 
 // RealPodExtraTimeout is added to timeouts on clusters where kubelets start and stop the pods.
-const PodPatience = 2 * time.Minute
+const RealPodExtraTimeout = 2 * time.Minute
 
 // AdjustTimeout returns limit, extended by RealPodExtraTimeout if the cluster runs real pods.
-func (s *Stage) Patience(limit time.Duration) time.Duration {
-	if s.On.Has(cluster.Kubelet) {
-		return limit + PodPatience
+func (s *Driver) AdjustTimeout(limit time.Duration) time.Duration {
+	if s.Capabilities.Has(cluster.Kubelet) {
+		return limit + RealPodExtraTimeout
 	}
 	return limit
 }
 
 // SetStartupTime makes each simulated pod of the version ready d after it starts running. Real pods
 // delay their own readiness; see AppConfig.
-func (s *Stage) Startup(version string, d time.Duration) {
+func (s *Driver) SetStartupTime(version string, d time.Duration) {
 	if s.Readiness != nil {
-		s.Readiness.After(version, d)
+		s.Readiness.ReadyAfter(version, d)
 	}
 }

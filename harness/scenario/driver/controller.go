@@ -17,5 +17,5 @@ type Controller interface {
 	Start(ctx context.Context, version string) error
 	// CheckRunning returns ErrNotReached if no instance is running or one has exited unexpectedly.
 	// It returns nil while every instance that was started and not stopped is running.
-	Ended() error
+	CheckRunning() error
 }

@@ -12,7 +12,7 @@ import (
 // ones. With real pods, they belong to the Helm chart's Deployment and kube-proxy chooses. All
 // replica and connection events are recorded.
 type ControlPlane interface {
-	Replicas
+	IstiodReplicas
 	Proxies
 	// AwaitConnected waits until every proxy is connected to a replica that has not been evicted.
 	// It returns ErrNotReached after limit.
@@ -23,10 +23,10 @@ type ControlPlane interface {
 }
 
 // IstiodReplicas manages the replicas of istiod.
-type Replicas interface {
+type IstiodReplicas interface {
 	// Deploy starts istiod and waits until every replica is ready. If one does not become ready,
 	// the error includes the tail of its log.
-	Deploy(ctx context.Context, spec component.Istiod) error
+	Deploy(ctx context.Context, spec component.IstiodSpec) error
 	// Replicas returns the names of the existing replicas, oldest first.
 	Replicas() []string
 	// Evict evicts the named replicas at once and returns those that a PodDisruptionBudget
@@ -36,19 +36,19 @@ type Replicas interface {
 	Scale(ctx context.Context, replicas int) error
 	// Restart starts a rolling update to spec, with at most maxSurge extra replicas. It does not
 	// wait for the update to finish.
-	Restart(ctx context.Context, spec component.Istiod, maxSurge int) error
+	Restart(ctx context.Context, spec component.IstiodSpec, maxSurge int) error
 	// AwaitReady waits until exactly the given number of replicas exist and all are ready. It
 	// returns ErrNotReached after limit.
 	AwaitReady(ctx context.Context, replicas int, limit time.Duration) error
 	// CollectGarbage triggers a garbage collection in a replica and records its live heap size
 	// (recording.LiveHeap) under the label at. It works only for replicas that are local processes.
-	Collect(ctx context.Context, replica, at string) error
+	CollectGarbage(ctx context.Context, replica, at string) error
 }
 
 // Proxies manages the proxies that connect to istiod.
 type Proxies interface {
 	// Connect starts the proxies and waits until istiod has accepted each of them.
-	Connect(ctx context.Context, fleet Fleet) error
+	Connect(ctx context.Context, fleet ProxyConfig) error
 	// Grow adds proxies at an even rate over the given duration. It returns when the last one has
 	// started.
 	Grow(ctx context.Context, proxies int, over time.Duration) error
@@ -57,12 +57,12 @@ type Proxies interface {
 }
 
 // ProxyConfig describes a group of proxies that each keep one connection to istiod.
-type Fleet struct {
+type ProxyConfig struct {
 	Proxies int
 	// StartTogether gives all connections the same start time, so that they expire in waves.
 	// Otherwise they start in steady state: each first connection lasts only the remainder of a
 	// lifetime that began earlier.
-	Together bool
+	StartTogether bool
 	// ConnectionAge and Grace determine the distribution of connection lifetimes for the
 	// steady-state start.
 	ConnectionAge, Grace time.Duration
@@ -71,5 +71,5 @@ type Fleet struct {
 	CloseOnGoAway bool
 	// RampUp is the duration over which the proxies start, at an even rate. Zero starts them all at
 	// once.
-	Over time.Duration
+	RampUp time.Duration
 }

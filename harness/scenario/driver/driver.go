@@ -29,17 +29,17 @@ const HarnessLabel = "reckon.dev/harness"
 
 // Driver gives a script access to the cluster and the recorder. The engine creates one for each
 // run.
-type Stage struct {
+type Driver struct {
 	// Client is the script's API client. Each of its writes is recorded as a call.
 	Client client.Client
 	// Kube is the equivalent of Client for code that needs client-go's typed interface.
 	Kube      clientset.Interface
 	Namespace string
 	// Capabilities are the features that the cluster supports.
-	On       cluster.Capabilities
-	Recorder *recorder.Recorder
+	Capabilities cluster.Capabilities
+	Recorder     *recorder.Recorder
 	// Readiness is nil if scripts cannot control pod readiness on this cluster.
-	Readiness *Readiness
+	Readiness *ReadinessController
 	// Traffic is nil if pods cannot receive requests on this cluster.
 	Traffic Traffic
 	// ControlPlane is nil unless the scenario needs cluster.ScriptedMesh.
@@ -65,7 +65,7 @@ var ErrNotReached = component.ErrNotReached
 // up, because watches of different kinds race and a step must not begin with stale state. If do
 // returns ErrNotReached, RunStep records it and returns nil, so that the claims can report what
 // happened instead. Any other error ends the script.
-func (s *Stage) Step(ctx context.Context, name string, do func(ctx context.Context) error) error {
+func (s *Driver) RunStep(ctx context.Context, name string, do func(ctx context.Context) error) error {
 	if err := s.Recorder.Sync(ctx); err != nil {
 		return fmt.Errorf("before step %s: %w", name, err)
 	}
@@ -86,15 +86,15 @@ func (s *Stage) Step(ctx context.Context, name string, do func(ctx context.Conte
 
 // WaitFor waits until an object of the resource satisfies match. After limit it returns
 // ErrNotReached, using what to describe the awaited state.
-func (s *Stage) Until(ctx context.Context, what, resource string, limit time.Duration, match func(v *series.View) bool) error {
-	return s.UntilIn(ctx, s.Namespace, what, resource, limit, match)
+func (s *Driver) WaitFor(ctx context.Context, what, resource string, limit time.Duration, match func(v *series.View) bool) error {
+	return s.WaitForInNamespace(ctx, s.Namespace, what, resource, limit, match)
 }
 
 // WaitForInNamespace is like WaitFor but watches the given namespace.
-func (s *Stage) UntilIn(ctx context.Context, namespace, what, resource string, limit time.Duration, match func(v *series.View) bool) error {
+func (s *Driver) WaitForInNamespace(ctx context.Context, namespace, what, resource string, limit time.Duration, match func(v *series.View) bool) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, ErrNotReached)
 	defer cancel()
-	_, err := s.Recorder.Wait(ctx, resource, namespace, func(state recorder.State) bool {
+	_, err := s.Recorder.Wait(ctx, resource, namespace, func(state recorder.ObjectState) bool {
 		var v series.View
 		return json.Unmarshal(state.Body, &v) == nil && match(&v)
 	})
@@ -108,7 +108,7 @@ func (s *Stage) UntilIn(ctx context.Context, namespace, what, resource string, l
 // Scripts use it because a controller can miss a write that races with its own: Argo Rollouts
 // stores the response to its status patch in its informer, overwriting a newer version from the
 // watch (rollout/controller.go:492, v1.8.2).
-func (s *Stage) Still(ctx context.Context, resource string, d, limit time.Duration) error {
+func (s *Driver) WaitUnchanged(ctx context.Context, resource string, d, limit time.Duration) error {
 	begin := s.Clock.Now()
 	if err := s.Recorder.Sync(ctx, resource); err != nil { // the script's last write may not be recorded yet
 		return err
@@ -119,7 +119,7 @@ func (s *Stage) Still(ctx context.Context, resource string, d, limit time.Durati
 			newest = max(newest, o.RV)
 		}
 		quiet, cancel := context.WithTimeoutCause(ctx, d, ErrNotReached)
-		_, err := s.Recorder.Wait(quiet, resource, s.Namespace, func(o recorder.State) bool { return o.RV > newest })
+		_, err := s.Recorder.Wait(quiet, resource, s.Namespace, func(o recorder.ObjectState) bool { return o.RV > newest })
 		over := errors.Is(context.Cause(quiet), ErrNotReached)
 		cancel()
 		if over {
@@ -134,37 +134,37 @@ func (s *Stage) Still(ctx context.Context, resource string, d, limit time.Durati
 
 // heartbeatTimeout is how long a component may send no heartbeat before it counts as dead. Even a
 // busy machine responds within seconds.
-const silenceLimit = 30 * time.Second
+const heartbeatTimeout = 30 * time.Second
 
 // WaitQuietPeriod waits until every component that sends heartbeats, except those in away, has been
 // alive for d. Time in which a component was stalled does not count, since its inactivity proves
 // nothing. It returns ErrNotReached if a component stops sending heartbeats.
-func (s *Stage) Quiet(ctx context.Context, d time.Duration, away ...string) error {
+func (s *Driver) WaitQuietPeriod(ctx context.Context, d time.Duration, away ...string) error {
 	begin := s.Recorder.Now()
 	for left := d; left > 0; {
-		if err := s.Pass(ctx, max(left, shortest)); err != nil {
+		if err := s.Sleep(ctx, max(left, minPollInterval)); err != nil {
 			return err
 		}
 		now := s.Recorder.Now()
 		left = d - (now - begin)
-		for part, signs := range s.Recorder.Signs() {
+		for part, signs := range s.Recorder.Heartbeats() {
 			if slices.Contains(away, part) {
 				continue
 			}
-			if now-max(begin, signs[len(signs)-1]) > silenceLimit {
-				return fmt.Errorf("a sign of life of %s: %w within %s", part, ErrNotReached, silenceLimit)
+			if now-max(begin, signs[len(signs)-1]) > heartbeatTimeout {
+				return fmt.Errorf("a sign of life of %s: %w within %s", part, ErrNotReached, heartbeatTimeout)
 			}
-			left = max(left, d-series.Signs(signs).Lived(series.Interval{From: begin, To: now}))
+			left = max(left, d-series.Heartbeats(signs).MinUptime(series.Interval{From: begin, To: now}))
 		}
 	}
 	return nil
 }
 
 // minPollInterval is the minimum time between two heartbeat checks.
-const shortest = 50 * time.Millisecond
+const minPollInterval = 50 * time.Millisecond
 
 // Sleep waits for d or until ctx ends. Use it only where the delay is part of the scenario.
-func (s *Stage) Pass(ctx context.Context, d time.Duration) error {
+func (s *Driver) Sleep(ctx context.Context, d time.Duration) error {
 	select {
 	case <-s.Clock.After(d):
 		return nil

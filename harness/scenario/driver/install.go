@@ -15,18 +15,18 @@ import (
 // objects. The server waits one second for in-flight requests, and longer while any remain
 // (apiextensions-apiserver pkg/apiserver/customresource_handler.go:565, v0.37.2). If a watch closes
 // later, the claims that the gap could affect are inconclusive.
-const cutLimit = 30 * time.Second
+const watchRestartTimeout = 30 * time.Second
 
 // Install applies the CRDs of a controller release and waits until the watches on the changed CRDs
 // have been re-established, so that the interruption does not fall into the next step.
-func (s *Stage) Install(ctx context.Context, version string) error {
-	before, err := s.generations(ctx)
+func (s *Driver) Install(ctx context.Context, version string) error {
+	before, err := s.crdGenerations(ctx)
 	if err != nil {
 		return err
 	}
 	renewals := map[string]func(context.Context) error{}
 	for crd := range before {
-		renewed, err := s.Recorder.Renewal(crd)
+		renewed, err := s.Recorder.WatchRestartWaiter(crd)
 		if errors.Is(err, recorder.ErrNotRecorded) {
 			continue
 		}
@@ -35,11 +35,11 @@ func (s *Stage) Install(ctx context.Context, version string) error {
 	if err := s.Controller.Install(ctx, version); err != nil {
 		return err
 	}
-	after, err := s.generations(ctx)
+	after, err := s.crdGenerations(ctx)
 	if err != nil {
 		return err
 	}
-	limited, cancel := context.WithTimeout(ctx, cutLimit)
+	limited, cancel := context.WithTimeout(ctx, watchRestartTimeout)
 	defer cancel()
 	for crd, renewed := range renewals {
 		if after[crd] == before[crd] {
@@ -54,7 +54,7 @@ func (s *Stage) Install(ctx context.Context, version string) error {
 
 // crdGenerations returns metadata.generation of every CRD, keyed by CRD name, which is also the
 // resource name.
-func (s *Stage) generations(ctx context.Context) (map[string]int64, error) {
+func (s *Driver) crdGenerations(ctx context.Context) (map[string]int64, error) {
 	list := metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: "apiextensions.k8s.io/v1", Kind: "CustomResourceDefinitionList"}}
 	if err := s.Client.List(ctx, &list); err != nil {
 		return nil, fmt.Errorf("listing the CRDs: %w", err)

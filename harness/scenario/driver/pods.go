@@ -12,13 +12,13 @@ import (
 )
 
 // PodInformer watches the pods of one namespace with a client-go informer.
-type InformerPods struct {
+type PodInformer struct {
 	Client    clientset.Interface
 	Namespace string
 }
 
 // Pods starts the informer and returns once it has synced.
-func (p InformerPods) Pods(ctx context.Context) (func() []*corev1.Pod, <-chan struct{}, error) {
+func (p PodInformer) Pods(ctx context.Context) (func() []*corev1.Pod, <-chan struct{}, error) {
 	source := cache.NewListWatchFromClient(p.Client.CoreV1().RESTClient(), "pods", p.Namespace, fields.Everything())
 	informer := cache.NewSharedInformer(source, &corev1.Pod{}, 0)
 	changed := make(chan struct{}, 1)

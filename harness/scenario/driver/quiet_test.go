@@ -16,9 +16,9 @@ import (
 
 // heartbeatSampler simulates a component that sends a heartbeat every second, except between from
 // and to.
-func answering(part string, from, to time.Duration) recorder.Sampler {
+func heartbeatSampler(part string, from, to time.Duration) recorder.Sampler {
 	begin := time.Now()
-	return recorder.Answers(part, recorder.Sampler{Name: part, Interval: time.Second, Sample: func(context.Context) ([]recording.Sample, error) {
+	return recorder.WithHeartbeat(part, recorder.Sampler{Name: part, Interval: time.Second, Sample: func(context.Context) ([]recording.Sample, error) {
 		if now := time.Since(begin); from <= now && now < to {
 			return nil, errors.New("no answer")
 		}
@@ -26,7 +26,7 @@ func answering(part string, from, to time.Duration) recorder.Sampler {
 	}})
 }
 
-func TestQuietLastsUntilEveryPartHasWorkedForAsLong(t *testing.T) {
+func TestQuietPeriodExcludesStalledTime(t *testing.T) {
 	t.Parallel()
 	const forever = 24 * time.Hour
 	for name, c := range map[string]struct {
@@ -47,16 +47,16 @@ func TestQuietLastsUntilEveryPartHasWorkedForAsLong(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				rec, err := recorder.New(recorder.Config{Writer: w, Base: time.Now(), Samplers: []recorder.Sampler{answering("a", forever, forever)}})
+				rec, err := recorder.New(recorder.Config{Writer: w, Base: time.Now(), Samplers: []recorder.Sampler{heartbeatSampler("a", forever, forever)}})
 				if err != nil {
 					t.Fatal(err)
 				}
 				if err := rec.Start(t.Context()); err != nil {
 					t.Fatal(err)
 				}
-				go rec.Sample(t.Context(), answering("b", c.from, c.to))
-				begin, s := time.Now(), &Stage{Recorder: rec, Clock: clock.RealClock{}}
-				err = s.Quiet(t.Context(), 5*time.Second, c.away...)
+				go rec.RunSampler(t.Context(), heartbeatSampler("b", c.from, c.to))
+				begin, s := time.Now(), &Driver{Recorder: rec, Clock: clock.RealClock{}}
+				err = s.WaitQuietPeriod(t.Context(), 5*time.Second, c.away...)
 				if took := time.Since(begin); !errors.Is(err, c.err) || took < c.want || took > c.want+time.Second {
 					t.Errorf("took %v and ended with %v, want %v and %v", took, err, c.want, c.err)
 				}

@@ -40,7 +40,7 @@ type policy struct {
 // ReadinessController sets the readiness gate of simulated pods. For each version it can keep
 // exactly k pods ready, add one ready pod per interval, or mark each pod ready after a startup
 // delay. It never marks a terminating pod ready.
-type Readiness struct {
+type ReadinessController struct {
 	client client.Client
 	clock  clock.Clock
 
@@ -53,65 +53,67 @@ type Readiness struct {
 	// running holds the time at which each pod was first observed running. Only Run accesses it.
 	running map[types.UID]time.Time
 	// blocked holds the pods that must stay unready, at one version or at any ("").
-	refused map[refusal]bool
+	blocked map[blockedPod]bool
 }
 
 // NewReadinessController returns a controller that keeps every pod unready until a policy is set
 // for its version.
-func NewReadiness(c client.Client, clk clock.Clock) *Readiness {
-	return &Readiness{client: c, clock: clk, policies: map[string]policy{}, poke: make(chan struct{}, 1), marked: map[types.UID]bool{},
-		running: map[types.UID]time.Time{}, refused: map[refusal]bool{}}
+func NewReadinessController(c client.Client, clk clock.Clock) *ReadinessController {
+	return &ReadinessController{client: c, clock: clk, policies: map[string]policy{}, poke: make(chan struct{}, 1), marked: map[types.UID]bool{},
+		running: map[types.UID]time.Time{}, blocked: map[blockedPod]bool{}}
 }
 
 // ReadyImmediately marks every pod of the version ready as soon as it is running.
-func (r *Readiness) Open(version string) { r.set(version, policy{open: true}) }
+func (r *ReadinessController) ReadyImmediately(version string) { r.set(version, policy{open: true}) }
 
 // KeepReady keeps exactly k pods of the version ready, or all of them if there are fewer.
-func (r *Readiness) Hold(version string, k int) { r.set(version, policy{limit: k}) }
+func (r *ReadinessController) KeepReady(version string, k int) { r.set(version, policy{limit: k}) }
 
 // Freeze stops marking pods of the version ready. Ready pods stay ready, but their replacements do
 // not become ready.
-func (r *Readiness) Freeze(version string) { r.set(version, policy{frozen: true}) }
+func (r *ReadinessController) Freeze(version string) { r.set(version, policy{frozen: true}) }
 
 // Ramp marks one more pod of the version ready at each interval, starting one interval from now. A
 // tick that finds no unready pod is not made up later.
-func (r *Readiness) Ramp(version string, every time.Duration) {
+func (r *ReadinessController) Ramp(version string, every time.Duration) {
 	r.set(version, policy{every: every, next: r.clock.Now().Add(every)})
 }
 
 // ReadyAfter marks each pod of the version ready d after it starts running, which simulates an
 // application's startup time.
-func (r *Readiness) After(version string, d time.Duration) {
+func (r *ReadinessController) ReadyAfter(version string, d time.Duration) {
 	r.set(version, policy{open: d <= 0, after: d})
 }
 
 // SetUnready forces the named pod to be unready, even if it is ready now. Passing false lifts the
 // restriction.
-func (r *Readiness) Refuse(name string, refuse bool) { r.RefuseAt(name, "", refuse) }
+func (r *ReadinessController) SetUnready(name string, refuse bool) {
+	r.SetUnreadyAtVersion(name, "", refuse)
+}
 
 // SetUnreadyAtVersion is like SetUnready but applies to one version only, because StatefulSet pods
 // keep their name across versions.
-func (r *Readiness) RefuseAt(name, version string, refuse bool) {
+func (r *ReadinessController) SetUnreadyAtVersion(name, version string, refuse bool) {
 	r.mu.Lock()
-	r.refused[refusal{name, version}] = refuse
+	r.blocked[blockedPod{name, version}] = refuse
 	r.mu.Unlock()
 	r.wake()
 }
 
-type refusal struct{ name, version string }
+type blockedPod struct{ name, version string }
 
-func (r *Readiness) refuses(pod *corev1.Pod) bool {
-	return r.refused[refusal{pod.Name, ""}] || r.refused[refusal{pod.Name, pod.Labels[VersionLabel]}]
+func (r *ReadinessController) isBlocked(pod *corev1.Pod) bool {
+	return r.blocked[blockedPod{pod.Name, ""}] || r.blocked[blockedPod{pod.Name, pod.Labels[VersionLabel]}]
 }
 
-func (r *Readiness) set(version string, p policy) {
+func (r *ReadinessController) set(version string, p policy) {
 	r.mu.Lock()
 	r.policies[version] = p
 	r.mu.Unlock()
 	r.wake()
 }
 
-func (r *Readiness) wake() {
+func (r *ReadinessController) wake() {
 	select {
 	case r.poke <- struct{}{}:
 	default:
@@ -120,7 +122,7 @@ func (r *Readiness) wake() {
 
 // Run enforces the policies until ctx ends. It retries while the API server is unavailable, and
 // returns an error if the server rejects a write.
-func (r *Readiness) Run(ctx context.Context, pods PodWatcher) error {
+func (r *ReadinessController) Run(ctx context.Context, pods PodWatcher) error {
 	list, changed, err := pods.Pods(ctx)
 	if ctx.Err() != nil {
 		return nil // the script ended first and reports its own error
@@ -133,7 +135,7 @@ func (r *Readiness) Run(ctx context.Context, pods PodWatcher) error {
 		if ctx.Err() != nil {
 			return nil
 		}
-		if err != nil && !passing(err) {
+		if err != nil && !isTransient(err) {
 			return fmt.Errorf("setting pod readiness: %w", err)
 		}
 		if err != nil {
@@ -154,7 +156,7 @@ const retryInterval = 100 * time.Millisecond
 
 // isTransient reports whether err means that the API server is unreachable or overloaded. The
 // server may be restarting; a permanent failure is detected elsewhere.
-func passing(err error) bool {
+func isTransient(err error) bool {
 	var status apierrors.APIStatus
 	if !errors.As(err, &status) {
 		return true
@@ -164,9 +166,9 @@ func passing(err error) bool {
 
 // apply reconciles the pods with the policies once. The returned channel fires when the next pod is
 // due to become ready.
-func (r *Readiness) apply(ctx context.Context, pods []*corev1.Pod) (<-chan time.Time, error) {
+func (r *ReadinessController) apply(ctx context.Context, pods []*corev1.Pod) (<-chan time.Time, error) {
 	now := r.clock.Now()
-	r.note(pods, now)
+	r.trackRunning(pods, now)
 	var soonest time.Time
 	due := func(t time.Time) {
 		if !t.IsZero() && (soonest.IsZero() || t.Before(soonest)) {
@@ -182,7 +184,7 @@ func (r *Readiness) apply(ctx context.Context, pods []*corev1.Pod) (<-chan time.
 				return nil, err
 			}
 		}
-		for _, pod := range append(down, r.forbidden(ofVersion(pods, version))...) {
+		for _, pod := range append(down, r.blockedButReady(ofVersion(pods, version))...) {
 			if err := r.mark(ctx, pod, false); err != nil {
 				return nil, err
 			}
@@ -198,7 +200,7 @@ func (r *Readiness) apply(ctx context.Context, pods []*corev1.Pod) (<-chan time.
 }
 
 // trackRunning records when each pod was first observed running.
-func (r *Readiness) note(pods []*corev1.Pod, now time.Time) {
+func (r *ReadinessController) trackRunning(pods []*corev1.Pod, now time.Time) {
 	for _, pod := range pods {
 		if _, ok := r.running[pod.UID]; !ok && pod.Status.Phase == corev1.PodRunning {
 			r.running[pod.UID] = now
@@ -206,22 +208,22 @@ func (r *Readiness) note(pods []*corev1.Pod, now time.Time) {
 	}
 }
 
-func (r *Readiness) allowed(pods []*corev1.Pod) []*corev1.Pod {
+func (r *ReadinessController) allowed(pods []*corev1.Pod) []*corev1.Pod {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.DeleteFunc(pods, r.refuses)
+	return slices.DeleteFunc(pods, r.isBlocked)
 }
 
 // blockedButReady returns the pods that are marked ready but must be unready.
-func (r *Readiness) forbidden(pods []*corev1.Pod) []*corev1.Pod {
+func (r *ReadinessController) blockedButReady(pods []*corev1.Pod) []*corev1.Pod {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.DeleteFunc(pods, func(pod *corev1.Pod) bool { return !r.refuses(pod) || !r.marked[pod.UID] })
+	return slices.DeleteFunc(pods, func(pod *corev1.Pod) bool { return !r.isBlocked(pod) || !r.marked[pod.UID] })
 }
 
 // changes returns the pods to mark ready (in name order), the pods to mark unready, and the time at
 // which the next startup delay ends.
-func (r *Readiness) changes(p policy, pods []*corev1.Pod, now time.Time) (up, down []*corev1.Pod, next time.Time) {
+func (r *ReadinessController) changes(p policy, pods []*corev1.Pod, now time.Time) (up, down []*corev1.Pod, next time.Time) {
 	var ready, waiting []*corev1.Pod
 	for _, pod := range pods {
 		if r.marked[pod.UID] {
@@ -250,7 +252,7 @@ func (r *Readiness) changes(p policy, pods []*corev1.Pod, now time.Time) (up, do
 
 // started returns the pods whose startup delay has elapsed, and the time at which the next one
 // elapses.
-func (r *Readiness) started(waiting []*corev1.Pod, after time.Duration, now time.Time) (up []*corev1.Pod, next time.Time) {
+func (r *ReadinessController) started(waiting []*corev1.Pod, after time.Duration, now time.Time) (up []*corev1.Pod, next time.Time) {
 	for _, pod := range waiting {
 		switch at := r.running[pod.UID].Add(after); {
 		case !now.Before(at):
@@ -263,7 +265,7 @@ func (r *Readiness) started(waiting []*corev1.Pod, after time.Duration, now time
 }
 
 // advance moves a ramp's next tick past now, unless the policy has been replaced in the meantime.
-func (r *Readiness) advance(version string, p policy, now time.Time) policy {
+func (r *ReadinessController) advance(version string, p policy, now time.Time) policy {
 	for !now.Before(p.next) {
 		p.next = p.next.Add(p.every)
 	}
@@ -275,7 +277,7 @@ func (r *Readiness) advance(version string, p policy, now time.Time) policy {
 	return p
 }
 
-func (r *Readiness) snapshot() map[string]policy {
+func (r *ReadinessController) snapshot() map[string]policy {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	out := make(map[string]policy, len(r.policies))
@@ -286,7 +288,7 @@ func (r *Readiness) snapshot() map[string]policy {
 }
 
 // mark sets the pod's readiness gate condition. It ignores a pod that no longer exists.
-func (r *Readiness) mark(ctx context.Context, pod *corev1.Pod, ready bool) error {
+func (r *ReadinessController) mark(ctx context.Context, pod *corev1.Pod, ready bool) error {
 	status := corev1.ConditionFalse
 	if ready {
 		status = corev1.ConditionTrue

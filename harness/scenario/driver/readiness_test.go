@@ -57,7 +57,7 @@ func TestPolicyChanges(t *testing.T) {
 		"no pods":                                  {policy{open: true}, nil, "", "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := NewReadiness(nil, clocktesting.NewFakeClock(now))
+			r := NewReadinessController(nil, clocktesting.NewFakeClock(now))
 			for _, n := range strings.Fields(c.marked) {
 				r.marked[types.UID(n)] = true
 			}
@@ -72,9 +72,9 @@ func TestPolicyChanges(t *testing.T) {
 	}
 }
 
-func TestAStartUpSaysWhenTheNextPodIsDue(t *testing.T) {
+func TestStartupDelayReportsNextDueTime(t *testing.T) {
 	now := time.Unix(100, 0)
-	r := NewReadiness(nil, clocktesting.NewFakeClock(now))
+	r := NewReadinessController(nil, clocktesting.NewFakeClock(now))
 	pods := []*corev1.Pod{pod("a", corev1.PodRunning), pod("b", corev1.PodRunning)}
 	r.running["a"], r.running["b"] = now.Add(-3*time.Second), now.Add(-time.Second)
 	up, _, next := r.changes(policy{after: 4 * time.Second}, pods, now)
@@ -83,35 +83,35 @@ func TestAStartUpSaysWhenTheNextPodIsDue(t *testing.T) {
 	}
 }
 
-func TestARefusedPodIsNotReady(t *testing.T) {
-	r := NewReadiness(nil, clocktesting.NewFakeClock(time.Unix(100, 0)))
+func TestBlockedPodStaysUnready(t *testing.T) {
+	r := NewReadinessController(nil, clocktesting.NewFakeClock(time.Unix(100, 0)))
 	pods := func() []*corev1.Pod { return []*corev1.Pod{pod("a", corev1.PodRunning), pod("b", corev1.PodRunning)} }
 	r.marked["a"] = true
-	r.Refuse("a", true)
+	r.SetUnready("a", true)
 	if got := names(r.allowed(pods())); got != "b" {
 		t.Errorf("allowed %q, want b", got)
 	}
-	if got := names(r.forbidden(pods())); got != "a" {
+	if got := names(r.blockedButReady(pods())); got != "a" {
 		t.Errorf("forbidden %q, want a, which is ready", got)
 	}
-	r.Refuse("a", false)
-	if got := names(r.forbidden(pods())); got != "" {
+	r.SetUnready("a", false)
+	if got := names(r.blockedButReady(pods())); got != "" {
 		t.Errorf("forbidden %q after it was allowed again", got)
 	}
 }
 
 // StatefulSet pods keep their name across versions, so a pod can be blocked at one version only.
-func TestARefusalOfOneVersion(t *testing.T) {
-	r := NewReadiness(nil, clocktesting.NewFakeClock(time.Unix(100, 0)))
+func TestPodBlockedAtOneVersion(t *testing.T) {
+	r := NewReadinessController(nil, clocktesting.NewFakeClock(time.Unix(100, 0)))
 	was, is := pod("a", corev1.PodRunning), pod("a", corev1.PodRunning)
 	was.Labels[VersionLabel], is.Labels[VersionLabel] = "v1", "v2"
-	r.RefuseAt("a", "v2", true)
+	r.SetUnreadyAtVersion("a", "v2", true)
 	if got := r.allowed([]*corev1.Pod{was, is}); len(got) != 1 || got[0] != was {
 		t.Errorf("%d pods are allowed, want the one of v1", len(got))
 	}
 }
 
-func TestOfVersionLeavesOutWhatGoesAway(t *testing.T) {
+func TestOfVersionSkipsTerminatingPods(t *testing.T) {
 	gone := pod("b", corev1.PodRunning)
 	gone.DeletionTimestamp = &metav1.Time{}
 	other := pod("c", corev1.PodRunning)
@@ -146,7 +146,7 @@ func (w statusWriter) Patch(_ context.Context, o client.Object, p client.Patch, 
 	return nil
 }
 
-func (c *statusClient) seen() []string {
+func (c *statusClient) recordedPatches() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.patched)
@@ -162,7 +162,7 @@ func (s stalePods) Pods(context.Context) (func() []*corev1.Pod, <-chan struct{},
 func TestRampReadiesOnePodEachTickThoughTheWatchLags(t *testing.T) {
 	clock := clocktesting.NewFakeClock(time.Unix(100, 0))
 	c := &statusClient{}
-	r := NewReadiness(c, clock)
+	r := NewReadinessController(c, clock)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
 	go func() {
@@ -172,14 +172,14 @@ func TestRampReadiesOnePodEachTickThoughTheWatchLags(t *testing.T) {
 	for tick, want := range []string{"a true", "b true"} {
 		await.Until(t, "the next tick", clock.HasWaiters)
 		clock.Step(time.Second)
-		await.Until(t, "a pod made ready", func() bool { return len(c.seen()) > tick })
-		if got := c.seen(); len(got) != tick+1 || got[tick] != want {
+		await.Until(t, "a pod made ready", func() bool { return len(c.recordedPatches()) > tick })
+		if got := c.recordedPatches(); len(got) != tick+1 || got[tick] != want {
 			t.Fatalf("after tick %d: %v, want %q last", tick+1, got, want)
 		}
 	}
-	r.Hold("v1", 1)
-	await.Until(t, "a pod held", func() bool { return len(c.seen()) == 3 })
-	if got := c.seen()[2]; got != "b false" {
+	r.KeepReady("v1", 1)
+	await.Until(t, "a pod held", func() bool { return len(c.recordedPatches()) == 3 })
+	if got := c.recordedPatches()[2]; got != "b false" {
 		t.Errorf("hold 1 did %q, want the last pod unready", got)
 	}
 	cancel()
@@ -196,10 +196,10 @@ func (noPods) Pods(ctx context.Context) (func() []*corev1.Pod, <-chan struct{}, 
 }
 
 // If the script fails immediately, the readiness controller must not report an error of its own.
-func TestAnEndBeforeTheBeginIsNoError(t *testing.T) {
+func TestCancelBeforeSyncIsNotAnError(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := NewReadiness(nil, clocktesting.NewFakeClock(time.Unix(100, 0))).Run(ctx, noPods{}); err != nil {
+	if err := NewReadinessController(nil, clocktesting.NewFakeClock(time.Unix(100, 0))).Run(ctx, noPods{}); err != nil {
 		t.Error(err)
 	}
 }

@@ -8,14 +8,14 @@ import (
 // Names of the traffic clients. They also appear in recordings.
 const (
 	// GRPCClient is a proxyless gRPC client that receives its routes from istiod.
-	GRPC = "grpc"
+	GRPCClient = "grpc"
 	// HTTPClient opens a new connection to a Service for each request.
-	HTTP = "http"
+	HTTPClient = "http"
 )
 
 // TrafficConfig describes requests that are sent to the workload at a constant rate, regardless of
 // the responses and without retries.
-type Load struct {
+type TrafficConfig struct {
 	Client string
 	// Service and Port identify the target, in the run's namespace.
 	Service string
@@ -23,13 +23,13 @@ type Load struct {
 	// Rate is the number of requests per second.
 	Rate int
 	// Timeout is the maximum time to wait for a response.
-	Limit time.Duration
+	Timeout time.Duration
 }
 
 // Traffic sends requests to the workload from a pod and records the outcome of each.
 type Traffic interface {
 	// Start returns once requests are being sent.
-	Start(ctx context.Context, load Load) error
+	Start(ctx context.Context, load TrafficConfig) error
 	// Stop returns once the last request has ended and is recorded.
 	Stop(ctx context.Context) error
 }

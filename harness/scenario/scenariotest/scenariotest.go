@@ -13,9 +13,9 @@ import (
 )
 
 // EmptySeries returns the series that defs produce from an empty recording.
-func Empty(t testing.TB, defs []series.Definition) *series.Set {
+func EmptySeries(t testing.TB, defs []series.Definition) *series.Set {
 	t.Helper()
-	set, err := series.Read(recordingtest.Of(t, 0), defs)
+	set, err := series.Read(recordingtest.NewReader(t, 0), defs)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -24,9 +24,9 @@ func Empty(t testing.TB, defs []series.Definition) *series.Set {
 
 // CheckSeriesDefined checks that p defines every series it uses, and that an empty recording leaves
 // the verdict and every claim inconclusive.
-func ReadsDefinedSeries(t testing.TB, name string, p judge.Prediction) {
+func CheckSeriesDefined(t testing.TB, name string, p judge.Prediction) {
 	t.Helper()
-	set := Empty(t, p.Definitions)
+	set := EmptySeries(t, p.Definitions)
 	v, err := judge.Judge(recording.Header{}, p, set, judge.Gate{})
 	if err != nil {
 		t.Errorf("%s: %v", name, err)
@@ -40,7 +40,7 @@ func ReadsDefinedSeries(t testing.TB, name string, p judge.Prediction) {
 			t.Errorf("%s: claim %s is %s without a sample", name, c.ID, c.Status)
 		}
 	}
-	for _, of := range used(p) {
+	for _, of := range usedSeries(p) {
 		if _, err := set.Get(of); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -48,7 +48,7 @@ func ReadsDefinedSeries(t testing.TB, name string, p judge.Prediction) {
 }
 
 // usedSeries returns the names of the series that the claims, guards, measures and chart read.
-func used(p judge.Prediction) []string {
+func usedSeries(p judge.Prediction) []string {
 	out := slices.Clone(p.Chart.Marks)
 	for _, panel := range p.Chart.Panels {
 		for _, line := range panel.Lines {
@@ -72,7 +72,7 @@ func used(p judge.Prediction) []string {
 
 // CheckWellFormed checks that every claim has a unique id, a description and a source reference,
 // and that every table row has as many columns as the header.
-func HasBasis(t testing.TB, name string, p judge.Prediction) {
+func CheckWellFormed(t testing.TB, name string, p judge.Prediction) {
 	t.Helper()
 	ids := map[string]bool{}
 	for _, c := range p.Claims {

@@ -13,7 +13,7 @@ import (
 	"reckon.dev/reckon/harness/util/atomicfile"
 )
 
-func TestAFileIsReplacedAsAWhole(t *testing.T) {
+func TestWriteFileReplacesContent(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "verdict.json")
 	for _, text := range []string{"the first, which is longer", "the second"} {
@@ -51,7 +51,7 @@ func TestAPipeIsNotReplaced(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeWrittenLeavesNothing(t *testing.T) {
+func TestFailedWriteLeavesNoFile(t *testing.T) {
 	t.Parallel()
 	if err := atomicfile.WriteFile(filepath.Join(t.TempDir(), "no", "verdict.json"), nil); err == nil {
 		t.Error("a file was written into a directory that is not there")
@@ -66,7 +66,7 @@ func TestWhatCannotBeWrittenLeavesNothing(t *testing.T) {
 	wantOnly(t, dir, "verdict.json")
 }
 
-func TestAFullDiskKeepsWhatWasThere(t *testing.T) {
+func TestFullDiskKeepsOldContent(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=16k"); err != nil {

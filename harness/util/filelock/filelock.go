@@ -14,7 +14,7 @@ import (
 
 // pollInterval is how often Acquire retries. It polls because a context cannot cancel a blocking
 // flock.
-const poll = 100 * time.Millisecond
+const pollInterval = 100 * time.Millisecond
 
 // Lock is a held file lock. The kernel releases it when the process exits. The file is never
 // removed, because two processes could then lock different files with the same name.
@@ -22,10 +22,10 @@ type Lock struct{ file *os.File }
 
 // TryLock takes an exclusive lock without waiting. It returns nil and no error if the file is
 // already locked.
-func Try(path string) (*Lock, error) { return lock(path, unix.LOCK_EX|unix.LOCK_NB) }
+func TryLock(path string) (*Lock, error) { return lock(path, unix.LOCK_EX|unix.LOCK_NB) }
 
 // LockShared takes a shared lock. It blocks while another process holds an exclusive one.
-func Share(path string) (*Lock, error) { return lock(path, unix.LOCK_SH) }
+func LockShared(path string) (*Lock, error) { return lock(path, unix.LOCK_SH) }
 
 func lock(path string, how int) (*Lock, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -54,7 +54,7 @@ func lock(path string, how int) (*Lock, error) {
 // Acquire takes an exclusive lock. If it has to wait, it first calls waiting once.
 func Acquire(ctx context.Context, path string, waiting func()) (*Lock, error) {
 	for first := true; ; first = false {
-		l, err := Try(path)
+		l, err := TryLock(path)
 		if l != nil || err != nil {
 			return l, err
 		}
@@ -64,13 +64,13 @@ func Acquire(ctx context.Context, path string, waiting func()) (*Lock, error) {
 		select {
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
-		case <-time.After(poll):
+		case <-time.After(pollInterval):
 		}
 	}
 }
 
 // WriteContent replaces the lock file's content, for example with the holder's identity.
-func (l *Lock) Note(text string) error {
+func (l *Lock) WriteContent(text string) error {
 	if err := l.file.Truncate(0); err != nil {
 		return err
 	}

@@ -12,10 +12,10 @@ func ClopperPearson(k, n int64, level float64) (low, high float64) {
 	}
 	rare := (1 - level) / 2
 	if k > 0 {
-		low = bisect(func(p float64) bool { return AtLeast(k, n, p) >= rare })
+		low = bisect(func(p float64) bool { return BinomialUpperTail(k, n, p) >= rare })
 	}
 	if k < n {
-		high = bisect(func(p float64) bool { return AtMost(k, n, p) < rare })
+		high = bisect(func(p float64) bool { return BinomialLowerTail(k, n, p) < rare })
 	}
 	return low, high
 }
@@ -34,7 +34,7 @@ func bisect(reached func(float64) bool) float64 {
 }
 
 // BinomialUpperTail returns the probability of k or more successes in n trials with probability p.
-func AtLeast(k, n int64, p float64) float64 {
+func BinomialUpperTail(k, n int64, p float64) float64 {
 	switch {
 	case k <= 0 || p >= 1 && k <= n:
 		return 1
@@ -45,7 +45,7 @@ func AtLeast(k, n int64, p float64) float64 {
 }
 
 // BinomialLowerTail returns the probability of k or fewer successes in n trials with probability p.
-func AtMost(k, n int64, p float64) float64 {
+func BinomialLowerTail(k, n int64, p float64) float64 {
 	switch {
 	case k >= n || p <= 0 && k >= 0:
 		return 1
@@ -76,18 +76,18 @@ func logBeta(a, b float64) float64 {
 func betaFraction(a, b, x float64) float64 {
 	const tiny, exact = 1e-300, 1e-15
 	c, d := 1.0, 1-(a+b)*x/(a+1)
-	d = 1 / away(d, tiny)
+	d = 1 / awayFromZero(d, tiny)
 	f := d
-	most := 1000 + int(10*math.Sqrt(a+b)) // needs about sqrt(max(a, b)) iterations
-	for i := 1; i <= most; i++ {
+	limit := 1000 + int(10*math.Sqrt(a+b)) // needs about sqrt(max(a, b)) iterations
+	for i := 1; i <= limit; i++ {
 		m := float64(i)
 		even := m * (b - m) * x / ((a + 2*m - 1) * (a + 2*m))
-		d = 1 / away(1+even*d, tiny)
-		c = away(1+even/c, tiny)
+		d = 1 / awayFromZero(1+even*d, tiny)
+		c = awayFromZero(1+even/c, tiny)
 		f *= c * d
 		odd := -(a + m) * (a + b + m) * x / ((a + 2*m) * (a + 2*m + 1))
-		d = 1 / away(1+odd*d, tiny)
-		c = away(1+odd/c, tiny)
+		d = 1 / awayFromZero(1+odd*d, tiny)
+		c = awayFromZero(1+odd/c, tiny)
 		step := c * d
 		if f *= step; math.Abs(step-1) < exact {
 			break
@@ -97,7 +97,7 @@ func betaFraction(a, b, x float64) float64 {
 }
 
 // awayFromZero replaces a divisor that is almost zero with tiny.
-func away(v, tiny float64) float64 {
+func awayFromZero(v, tiny float64) float64 {
 	if math.Abs(v) < tiny {
 		return tiny
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // binomialSum adds the binomial probabilities of all k between from and to, inclusive.
-func added(from, to, n int64, p float64) float64 {
+func binomialSum(from, to, n int64, p float64) float64 {
 	sum := 0.0
 	for k := from; k <= to; k++ {
 		a, _ := math.Lgamma(float64(n + 1))
@@ -29,16 +29,16 @@ func TestTailsAreSumsOfProbabilities(t *testing.T) {
 		n := rapid.Int64Range(1, 3000).Draw(rt, "n")
 		k := rapid.Int64Range(0, n).Draw(rt, "k")
 		p := rapid.Float64Range(0.0001, 0.9999).Draw(rt, "p")
-		if got, want := stats.AtMost(k, n, p), added(0, k, n, p); !near(got, want) {
+		if got, want := stats.BinomialLowerTail(k, n, p), binomialSum(0, k, n, p); !near(got, want) {
 			rt.Errorf("%d or fewer of %d at %g: %g, want %g", k, n, p, got, want)
 		}
-		if got, want := stats.AtLeast(k, n, p), added(k, n, n, p); !near(got, want) {
+		if got, want := stats.BinomialUpperTail(k, n, p), binomialSum(k, n, n, p); !near(got, want) {
 			rt.Errorf("%d or more of %d at %g: %g, want %g", k, n, p, got, want)
 		}
 	})
 }
 
-func TestIntervalEndsWhereItGetsRare(t *testing.T) {
+func TestIntervalBoundsMatchTailProbability(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		n := rapid.Int64Range(1, 2000).Draw(rt, "n")
@@ -49,17 +49,17 @@ func TestIntervalEndsWhereItGetsRare(t *testing.T) {
 			rt.Fatalf("%d of %d is not inside %g to %g", k, n, low, high)
 		}
 		rare := (1 - level) / 2
-		if k > 0 && !near(added(k, n, n, low)/rare, 1) || k == 0 && low != 0 {
-			rt.Errorf("%d or more of %d at the lower end %g: %g, want %g", k, n, low, added(k, n, n, low), rare)
+		if k > 0 && !near(binomialSum(k, n, n, low)/rare, 1) || k == 0 && low != 0 {
+			rt.Errorf("%d or more of %d at the lower end %g: %g, want %g", k, n, low, binomialSum(k, n, n, low), rare)
 		}
-		if k < n && !near(added(0, k, n, high)/rare, 1) || k == n && high != 1 {
-			rt.Errorf("%d or fewer of %d at the upper end %g: %g, want %g", k, n, high, added(0, k, n, high), rare)
+		if k < n && !near(binomialSum(0, k, n, high)/rare, 1) || k == n && high != 1 {
+			rt.Errorf("%d or fewer of %d at the upper end %g: %g, want %g", k, n, high, binomialSum(0, k, n, high), rare)
 		}
 	})
 }
 
 // The total probability of all k whose interval misses the true proportion is at most 1 - level.
-func TestIntervalCoversTheTrueShare(t *testing.T) {
+func TestIntervalCoversTrueProportion(t *testing.T) {
 	t.Parallel()
 	for _, level := range []float64{0.9, 0.99} {
 		for _, n := range []int64{1, 7, 60, 300} {
@@ -71,7 +71,7 @@ func TestIntervalCoversTheTrueShare(t *testing.T) {
 				outside := 0.0
 				for k := range n + 1 {
 					if p < low[k] || high[k] < p {
-						outside += added(k, k, n, p)
+						outside += binomialSum(k, k, n, p)
 					}
 				}
 				if outside > 1-level {

@@ -35,7 +35,7 @@ type Shift struct {
 // sample gives a p-value of 1.
 //
 // Ties are resolved conservatively, in favor of no difference.
-func Between(a, b []float64, alpha float64) Shift {
+func EstimateShift(a, b []float64, alpha float64) Shift {
 	s := Shift{N: len(a), M: len(b), P: 1}
 	if s.N == 0 || s.M == 0 {
 		return s
@@ -47,9 +47,9 @@ func Between(a, b []float64, alpha float64) Shift {
 		}
 	}
 	slices.Sort(differences)
-	s.Median = middle(differences)
-	below := tail(s.N, s.M)
-	s.P = min(1, 2*below[fewest(differences)])
+	s.Median = median(differences)
+	below := nullCDF(s.N, s.M)
+	s.P = min(1, 2*below[mannWhitneyU(differences)])
 	// Exclude the c lowest and c highest differences, for the largest c that alpha allows.
 	c := 0
 	for c < len(differences)/2 && 2*below[c] <= alpha {
@@ -63,7 +63,7 @@ func Between(a, b []float64, alpha float64) Shift {
 
 // mannWhitneyU returns the smaller of the two U statistics. Ties count toward the smaller one, up
 // to half of all pairs.
-func fewest(differences []float64) int {
+func mannWhitneyU(differences []float64) int {
 	above, below := 0, 0
 	for _, d := range differences {
 		switch {
@@ -77,7 +77,7 @@ func fewest(differences []float64) int {
 	return min(min(above, below)+equal, len(differences)/2)
 }
 
-func middle(sorted []float64) float64 {
+func median(sorted []float64) float64 {
 	n := len(sorted)
 	if n%2 == 1 {
 		return sorted[n/2]
@@ -87,7 +87,7 @@ func middle(sorted []float64) float64 {
 
 // nullCDF returns P(U <= u) under the null hypothesis, for every u. The frequencies of U are the
 // coefficients of a Gaussian binomial: the product of (1-q^(n+i))/(1-q^i) for i from 1 to m.
-func tail(n, m int) []float64 {
+func nullCDF(n, m int) []float64 {
 	size := n*m + 1
 	counts := make([]big.Int, size)
 	counts[0].SetInt64(1)
@@ -111,7 +111,7 @@ func tail(n, m int) []float64 {
 
 // MinPValue returns the smallest p-value that samples of sizes n and m can give, which occurs when
 // they do not overlap. It also applies to Fisher's exact test.
-func Least(n, m int) float64 {
+func MinPValue(n, m int) float64 {
 	if n == 0 || m == 0 {
 		return 1
 	}
@@ -123,12 +123,12 @@ func Least(n, m int) float64 {
 
 // MinSampleSize returns the smallest size of each sample at which a difference can be significant
 // at level alpha, such as 4 for 0.05. It returns 0 if alpha is not positive.
-func Enough(alpha float64) int {
+func MinSampleSize(alpha float64) int {
 	if !(alpha > 0) {
 		return 0
 	}
 	for n := 1; ; n++ {
-		if Least(n, n) <= alpha {
+		if MinPValue(n, n) <= alpha {
 			return n
 		}
 	}
@@ -136,7 +136,7 @@ func Enough(alpha float64) int {
 
 // Significant reports which p-values are significant at a false discovery rate of alpha (Benjamini
 // and Hochberg, Journal of the Royal Statistical Society B 57, 1995, p. 289).
-func Found(ps []float64, alpha float64) []bool {
+func Significant(ps []float64, alpha float64) []bool {
 	out := make([]bool, len(ps))
 	limit := threshold(ps, alpha)
 	for i, p := range ps {
@@ -159,7 +159,7 @@ func threshold(ps []float64, alpha float64) float64 {
 
 // FisherExact returns the two-sided p-value of Fisher's exact test for the proportions k/n and l/m
 // (Fisher, Journal of the Royal Statistical Society 98, 1935, p. 39).
-func Fisher(k, n, l, m int) float64 {
+func FisherExact(k, n, l, m int) float64 {
 	if n == 0 || m == 0 {
 		return 1
 	}
@@ -169,10 +169,10 @@ func Fisher(k, n, l, m int) float64 {
 		var a, b big.Int
 		return a.Binomial(int64(n), int64(x)).Mul(&a, b.Binomial(int64(m), int64(k+l-x)))
 	}
-	seen := ways(k)
+	observed := ways(k)
 	var sum big.Int
 	for x := max(0, k+l-m); x <= min(n, k+l); x++ {
-		if w := ways(x); w.Cmp(seen) <= 0 {
+		if w := ways(x); w.Cmp(observed) <= 0 {
 			sum.Add(&sum, w)
 		}
 	}
@@ -182,14 +182,14 @@ func Fisher(k, n, l, m int) float64 {
 
 // SampleSizeToDetect returns the size of each sample at which the proportions k/n and l/m would
 // differ significantly. It returns 0 if that takes more than 500.
-func EnoughFor(k, n, l, m int, alpha float64) int {
+func SampleSizeToDetect(k, n, l, m int, alpha float64) int {
 	if k*m == l*n { // equal proportions, or an empty sample
 		return 0
 	}
-	const most = 500
-	for size := max(n, m); size <= most; size++ {
+	const limit = 500
+	for size := max(n, m); size <= limit; size++ {
 		scaled := func(part, of int) int { return (2*part*size + of) / (2 * of) }
-		if Fisher(scaled(k, n), size, scaled(l, m), size) <= alpha {
+		if FisherExact(scaled(k, n), size, scaled(l, m), size) <= alpha {
 			return size
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestBetween(t *testing.T) {
+func TestEstimateShift(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		a, b      []float64
@@ -28,7 +28,7 @@ func TestBetween(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			got := Between(c.a, c.b, Alpha)
+			got := EstimateShift(c.a, c.b, Alpha)
 			want := Shift{N: len(c.a), M: len(c.b), Median: c.median, Low: c.low, High: c.high, Bounded: c.bounded, P: got.P}
 			if got != want || math.Abs(got.P-c.p) > 1e-12 {
 				t.Errorf("got %+v, want %+v with P %g", got, want, c.p)
@@ -38,31 +38,31 @@ func TestBetween(t *testing.T) {
 }
 
 // The known distribution of U for samples of four (Mann and Whitney 1947, table I).
-func TestTailIsTheTableOfMannAndWhitney(t *testing.T) {
+func TestNullCDFMatchesPublishedTable(t *testing.T) {
 	t.Parallel()
 	want := []float64{.014, .029, .057, .100, .171, .243, .343, .443, .557}
 	for u, p := range want {
-		if got := tail(4, 4)[u]; math.Abs(got-p) > .0005 {
+		if got := nullCDF(4, 4)[u]; math.Abs(got-p) > .0005 {
 			t.Errorf("U %d: %.4f, want %.3f", u, got, p)
 		}
 	}
 }
 
-func TestLeastAndEnough(t *testing.T) {
+func TestMinPValueAndSampleSize(t *testing.T) {
 	t.Parallel()
 	for n, want := range map[int]float64{1: 1, 3: .1, 4: 2. / 70, 5: 2. / 252} {
-		if got := Least(n, n); math.Abs(got-want) > 1e-12 {
+		if got := MinPValue(n, n); math.Abs(got-want) > 1e-12 {
 			t.Errorf("%d against %d: %g, want %g", n, n, got, want)
 		}
 	}
 	for alpha, want := range map[float64]int{.05: 4, .01: 5, .001: 7, 0: 0} {
-		if got := Enough(alpha); got != want {
+		if got := MinSampleSize(alpha); got != want {
 			t.Errorf("at %g: %d, want %d", alpha, got, want)
 		}
 	}
 }
 
-func TestFisherAndHowManyItTakes(t *testing.T) {
+func TestFisherExactAndSampleSize(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		k, n, l, m int
@@ -78,17 +78,17 @@ func TestFisherAndHowManyItTakes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if got := Fisher(c.k, c.n, c.l, c.m); math.Abs(got-c.p) > 1e-12 {
+			if got := FisherExact(c.k, c.n, c.l, c.m); math.Abs(got-c.p) > 1e-12 {
 				t.Errorf("P %g, want %g", got, c.p)
 			}
-			if got := EnoughFor(c.k, c.n, c.l, c.m, Alpha); got != c.enough {
+			if got := SampleSizeToDetect(c.k, c.n, c.l, c.m, Alpha); got != c.enough {
 				t.Errorf("enough %d, want %d", got, c.enough)
 			}
 		})
 	}
 }
 
-func TestFoundIsThatOfBenjaminiAndHochberg(t *testing.T) {
+func TestSignificantUsesBenjaminiHochberg(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		ps   []float64
@@ -102,7 +102,7 @@ func TestFoundIsThatOfBenjaminiAndHochberg(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if got := Found(c.ps, Alpha); !slices.Equal(got, c.want) {
+			if got := Significant(c.ps, Alpha); !slices.Equal(got, c.want) {
 				t.Errorf("got %v, want %v", got, c.want)
 			}
 		})
@@ -115,21 +115,21 @@ func TestShiftIsSymmetric(t *testing.T) {
 	sample := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) float64 { return float64(rapid.IntRange(-50, 50).Draw(t, "value")) }), 1, 9)
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := sample.Draw(t, "a"), sample.Draw(t, "b")
-		to, back := Between(a, b, Alpha), Between(b, a, Alpha)
+		to, back := EstimateShift(a, b, Alpha), EstimateShift(b, a, Alpha)
 		if to.Median != -back.Median || to.P != back.P || to.Bounded != back.Bounded || to.Low != -back.High || to.High != -back.Low {
 			t.Fatalf("%+v and back %+v", to, back)
 		}
 		if to.Bounded && (to.Low > to.Median || to.Median > to.High) {
 			t.Fatalf("the estimate is outside of its interval: %+v", to)
 		}
-		if to.P < Least(len(a), len(b))-1e-12 || to.P > 1 {
+		if to.P < MinPValue(len(a), len(b))-1e-12 || to.P > 1 {
 			t.Fatalf("P %g", to.P)
 		}
 	})
 }
 
 // At most a fraction alpha of all ways to split one sample in two may be significant.
-func TestLevelIsKept(t *testing.T) {
+func TestFalsePositiveRateIsAtMostAlpha(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		n, m := rapid.IntRange(1, 5).Draw(t, "n"), rapid.IntRange(1, 5).Draw(t, "m")
@@ -148,7 +148,7 @@ func TestLevelIsKept(t *testing.T) {
 				continue
 			}
 			all++
-			if Between(a, b, Alpha).P <= Alpha {
+			if EstimateShift(a, b, Alpha).P <= Alpha {
 				wrong++
 			}
 		}

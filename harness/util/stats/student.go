@@ -5,7 +5,7 @@ import "math"
 // StudentQuantile returns the two-sided quantile of Student's t distribution for a confidence level
 // such as 0.95. It returns +Inf if there are no degrees of freedom. See Abramowitz and Stegun,
 // 26.7.1.
-func Student(level float64, freedom int) float64 {
+func StudentQuantile(level float64, freedom int) float64 {
 	if freedom < 1 {
 		return math.Inf(1)
 	}

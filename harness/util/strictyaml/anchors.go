@@ -4,7 +4,7 @@ import "github.com/goccy/go-yaml/ast"
 
 // maxExpandedValues limits the number of values after alias expansion. A few nested aliases can
 // produce millions.
-const maxWritten = MaxSize
+const maxExpandedValues = MaxSize
 
 // anchors expands a document's aliases. Errors in an expanded value refer to the line of its
 // anchor.
@@ -21,12 +21,12 @@ type anchored struct {
 }
 
 // expand returns node with its aliases and merge keys replaced.
-func (a *anchors) write(node ast.Node) (ast.Node, error) {
+func (a *anchors) expand(node ast.Node) (ast.Node, error) {
 	var err error
 	switch node := node.(type) {
 	case *ast.AnchorNode:
 		before := a.count
-		value, err := a.write(node.Value)
+		value, err := a.expand(node.Value)
 		a.named[node.Name.GetToken().Value] = anchored{value, a.count - before}
 		return value, err
 	case *ast.AliasNode:
@@ -35,7 +35,7 @@ func (a *anchors) write(node ast.Node) (ast.Node, error) {
 		return resolveExponent(node), a.add(node, 1)
 	case *ast.SequenceNode:
 		for i := range node.Values {
-			if node.Values[i], err = a.write(node.Values[i]); err != nil {
+			if node.Values[i], err = a.expand(node.Values[i]); err != nil {
 				return nil, err
 			}
 		}
@@ -46,8 +46,8 @@ func (a *anchors) write(node ast.Node) (ast.Node, error) {
 }
 
 func (a *anchors) add(node ast.Node, size int) error {
-	if a.count += size; a.count > maxWritten {
-		return Node{doc: a.doc, node: node}.Errorf("the document is too long with its aliases written out, expected at most %d values", maxWritten)
+	if a.count += size; a.count > maxExpandedValues {
+		return Node{doc: a.doc, node: node}.Errorf("the document is too long with its aliases written out, expected at most %d values", maxExpandedValues)
 	}
 	return nil
 }
@@ -66,7 +66,7 @@ func (a *anchors) alias(node *ast.AliasNode) (ast.Node, error) {
 func (a *anchors) mapping(node ast.Node) (ast.Node, error) {
 	var own, merged []*ast.MappingValueNode
 	for _, kv := range pairs(node) {
-		value, err := a.write(kv.Value)
+		value, err := a.expand(kv.Value)
 		if err != nil {
 			return nil, err
 		}

@@ -62,7 +62,7 @@ func Parse(source string, text []byte) (*Document, error) {
 // ParseValue parses a single value, such as a flag's, as a document with that value under key. Its
 // errors have no line number.
 func ParseValue(source, key, value string) (*Document, error) {
-	d, err := parse(&Document{Source: source, flat: true}, []byte(under(key, value)))
+	d, err := parse(&Document{Source: source, flat: true}, []byte(wrapInKey(key, value)))
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ func parse(d *Document, text []byte) (*Document, error) {
 	if err != nil {
 		return nil, &Error{Source: source, Msg: err.Error()}
 	}
-	if open(text) > maxOpen {
+	if maxOpenBrackets(text) > maxOpen {
 		return nil, &Error{Source: source, Msg: fmt.Sprintf("nested deeper than %d levels", maxDepth)}
 	}
 	file, err := parser.ParseBytes(text, 0, parser.AllowDuplicateMapKey())
@@ -101,10 +101,10 @@ func parse(d *Document, text []byte) (*Document, error) {
 	default:
 		return nil, &Error{Source: source, Msg: fmt.Sprintf("expected one YAML document, found %d", len(bodies))}
 	}
-	if d.root, err = (&anchors{doc: d, named: map[string]anchored{}}).write(bodies[0]); err != nil {
+	if d.root, err = (&anchors{doc: d, named: map[string]anchored{}}).expand(bodies[0]); err != nil {
 		return nil, err
 	}
-	return d, d.Root().plain(0)
+	return d, d.Root().checkSupported(0)
 }
 
 func (d *Document) syntaxError(err error, text []byte) error {
@@ -115,7 +115,7 @@ func (d *Document) syntaxError(err error, text []byte) error {
 			out.Line = tk.Position.Line
 		}
 	}
-	out.Msg = "bad YAML: " + out.Msg + Unseen(text, out.Line)
+	out.Msg = "bad YAML: " + out.Msg + SyntaxHint(text, out.Line)
 	return out
 }
 
@@ -196,7 +196,7 @@ func (n Node) At(path string) Node {
 
 // WrapInKey returns the mapping {key: n}, so that a single value can be decoded into a struct
 // field.
-func (n Node) As(key string) Node {
+func (n Node) WrapInKey(key string) Node {
 	if n.node == nil {
 		return n
 	}
@@ -209,7 +209,7 @@ func (n Node) child(key string, value ast.Node) Node {
 	if n.wrapped {
 		return Node{doc: n.doc, node: value, path: n.path}
 	}
-	return Node{doc: n.doc, node: value, path: join(n.path, word(key))}
+	return Node{doc: n.doc, node: value, path: join(n.path, pathSegment(key))}
 }
 
 // Errorf returns an error located at the node.
@@ -273,7 +273,7 @@ func jsonable(v any) any {
 const maxDepth = 64
 
 // checkSupported rejects YAML features that drill files do not need or that JSON cannot represent.
-func (n Node) plain(depth int) error {
+func (n Node) checkSupported(depth int) error {
 	if depth > maxDepth {
 		return n.Errorf("nested deeper than %d levels", maxDepth)
 	}
@@ -288,17 +288,17 @@ func (n Node) plain(depth int) error {
 		return n.Errorf("%s is no number that can be compared", n.node.GetToken().Value)
 	case *ast.SequenceNode:
 		for i := range node.Values {
-			if err := n.Index(i).plain(depth + 1); err != nil {
+			if err := n.Index(i).checkSupported(depth + 1); err != nil {
 				return err
 			}
 		}
 	case *ast.MappingNode, *ast.MappingValueNode:
-		return n.plainMapping(depth)
+		return n.checkSupportedMapping(depth)
 	}
 	return nil
 }
 
-func (n Node) plainMapping(depth int) error {
+func (n Node) checkSupportedMapping(depth int) error {
 	seen := map[string]int{}
 	for _, kv := range pairs(n.node) {
 		at := n.child(keyOf(kv), kv.Key)
@@ -311,7 +311,7 @@ func (n Node) plainMapping(depth int) error {
 			return at.Errorf("the field is given twice, first on line %d", line)
 		}
 		seen[keyOf(kv)] = at.Line()
-		if err := n.child(keyOf(kv), kv.Value).plain(depth + 1); err != nil {
+		if err := n.child(keyOf(kv), kv.Value).checkSupported(depth + 1); err != nil {
 			return err
 		}
 	}
@@ -453,7 +453,7 @@ func pairs(node ast.Node) []*ast.MappingValueNode {
 func keyOf(kv *ast.MappingValueNode) string { return kv.Key.GetToken().Value }
 
 // pathSegment formats a key for a field path, quoting it if it has special characters.
-func word(key string) string {
+func pathSegment(key string) string {
 	for _, r := range key {
 		if r != '-' && r != '_' && r != '/' && !unicode.IsLetter(r) && !unicode.IsDigit(r) {
 			return strconv.Quote(key)

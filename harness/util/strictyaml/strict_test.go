@@ -56,7 +56,7 @@ func (f *form) UnmarshalJSON(text []byte) error {
 
 const fields = "name, count, share, ready, ramp, tags, inner, items, limits, any, forms, ptr, extra"
 
-func TestBadDocumentsSayWhere(t *testing.T) {
+func TestErrorsHaveLocation(t *testing.T) {
 	t.Parallel()
 	bomb := "any:\n  a: &a [" + strings.Repeat("1, ", 10) + "]\n"
 	for _, name := range []string{"ab", "bc", "cd", "de"} {
@@ -194,7 +194,7 @@ func TestFieldsThatAreNotNamedKeepTheirValue(t *testing.T) {
 	}
 }
 
-func TestNodesKnowTheirPlace(t *testing.T) {
+func TestNodeLocations(t *testing.T) {
 	t.Parallel()
 	doc, err := strictyaml.Parse("f", []byte("a:\n  b:\n  - c: 1\n    d: x\n  - short\n"))
 	if err != nil {
@@ -212,8 +212,8 @@ func TestNodesKnowTheirPlace(t *testing.T) {
 		"a path below a node":          {root.Find("a").At("b[1]"), "f:5: a.b[1]: !"},
 		"a path deeper than the file":  {root.At("a.b[1].pause.duration"), "f:5: a.b[1].pause.duration: !"},
 		"a path beside the file":       {root.At("x.y"), "f:1: x.y: !"},
-		"a path of a value on its own": {root.Find("a", "b").As("steps").At("steps[0].d"), "f:4: a.b[0].d: !"},
-		"a value on its own":           {root.Find("a", "b").As("steps").At("steps"), "f:3: a.b: !"},
+		"a path of a value on its own": {root.Find("a", "b").WrapInKey("steps").At("steps[0].d"), "f:4: a.b[0].d: !"},
+		"a value on its own":           {root.Find("a", "b").WrapInKey("steps").At("steps"), "f:3: a.b: !"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -237,7 +237,7 @@ func TestNodesKnowTheirPlace(t *testing.T) {
 	}
 }
 
-func TestValueOnItsOwnIsDecodedUnderAKey(t *testing.T) {
+func TestWrapInKey(t *testing.T) {
 	t.Parallel()
 	doc, err := strictyaml.Parse("f", []byte("matrix:\n  count:\n  - 5\n  - x\n"))
 	if err != nil {
@@ -245,14 +245,14 @@ func TestValueOnItsOwnIsDecodedUnderAKey(t *testing.T) {
 	}
 	list := doc.Root().Find("matrix", "count")
 	var got order
-	if err := list.Index(0).As("count").Decode(&got); err != nil || got.Count != 5 {
+	if err := list.Index(0).WrapInKey("count").Decode(&got); err != nil || got.Count != 5 {
 		t.Errorf("count %d, error %v", got.Count, err)
 	}
-	err = list.Index(1).As("count").Decode(&got)
+	err = list.Index(1).WrapInKey("count").Decode(&got)
 	if want := `f:4: matrix.count[1]: expected a whole number, got "x"`; fmt.Sprint(err) != want {
 		t.Errorf("error %v, want %s", err, want)
 	}
-	if n := (strictyaml.Node{}).As("count"); !n.IsZero() {
+	if n := (strictyaml.Node{}).WrapInKey("count"); !n.IsZero() {
 		t.Error("a part that is not there stays so")
 	}
 }
@@ -333,7 +333,7 @@ func TestEncodings(t *testing.T) {
 }
 
 // Input that would cost the parser gigabytes is rejected before parsing.
-func TestDeepNestingCostsNothing(t *testing.T) {
+func TestDeepNestingIsRejectedCheaply(t *testing.T) {
 	t.Parallel()
 	for _, part := range []string{"[", "{a: ", "- ", "? ", "[{", "!!a "} {
 		text := strings.Repeat(part, 60000/len(part))

@@ -12,13 +12,13 @@ import (
 
 // ToUTF8 removes a byte order mark and converts UTF-16 to UTF-8. Windows editors and shells write
 // both.
-func UTF8(text []byte) ([]byte, error) {
+func ToUTF8(text []byte) ([]byte, error) {
 	out, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), text)
 	return out, err
 }
 
 func decoded(text []byte) ([]byte, error) {
-	out, err := UTF8(text)
+	out, err := ToUTF8(text)
 	if err != nil {
 		return nil, err
 	}
@@ -34,8 +34,8 @@ const maxOpen = 1000
 
 // maxOpenBrackets returns the deepest nesting of brackets, or of lists that start on one line. It
 // also counts those inside strings.
-func open(text []byte) int {
-	now, most, dashes := 0, 0, 0
+func maxOpenBrackets(text []byte) int {
+	now, peak, dashes := 0, 0, 0
 	for _, c := range text {
 		switch {
 		case c == '[' || c == '{':
@@ -47,18 +47,18 @@ func open(text []byte) int {
 		case c != ' ':
 			dashes = 0
 		}
-		most = max(most, now, dashes)
+		peak = max(peak, now, dashes)
 	}
-	return most
+	return peak
 }
 
 // wrapInKey returns a YAML document with value under key. A multi-line list stays a block. Plain
 // text is quoted where needed, so that " #" does not start a comment nor "*" an alias.
-func under(key, value string) string {
+func wrapInKey(key, value string) string {
 	start := strings.TrimSpace(value)
 	switch {
 	case strings.HasPrefix(start, "- "):
-		return key + ":\n " + strings.ReplaceAll(wholeList(value), "\n", "\n ")
+		return key + ":\n " + strings.ReplaceAll(restoreListIndent(value), "\n", "\n ")
 	case strings.IndexAny(start, "*&!%@`") == 0, strings.Contains(start, " #") && !strings.ContainsAny(start[:1], "[{\"'"):
 		return key + ": " + strconv.Quote(value)
 	}
@@ -67,9 +67,9 @@ func under(key, value string) string {
 
 // restoreListIndent re-indents the first line of a list that was copied starting at its first dash,
 // to match the list's other items.
-func wholeList(value string) string {
+func restoreListIndent(value string) string {
 	first, rest, _ := strings.Cut(value, "\n")
-	least, others, next := len(value), false, 0
+	minIndent, others, next := len(value), false, 0
 	for line := range strings.Lines(rest) {
 		text := strings.TrimLeft(line, " ")
 		indent := len(line) - len(text)
@@ -79,22 +79,22 @@ func wholeList(value string) string {
 		if next == 0 {
 			next = indent
 		}
-		if dash := strings.HasPrefix(text, "- "); indent < least {
-			least, others = indent, dash
-		} else if indent == least {
+		if dash := strings.HasPrefix(text, "- "); indent < minIndent {
+			minIndent, others = indent, dash
+		} else if indent == minIndent {
 			others = others && dash
 		}
 	}
-	below := strings.HasSuffix(strings.TrimSpace(first), ":") && next == least // a list nested in the first item
+	below := strings.HasSuffix(strings.TrimSpace(first), ":") && next == minIndent // a list nested in the first item
 	if !strings.HasPrefix(first, "- ") || !others || below {
 		return value
 	}
-	return strings.Repeat(" ", least) + value
+	return strings.Repeat(" ", minIndent) + value
 }
 
 // SyntaxHint describes an easily overlooked mistake on a line, such as a tab or a no-break space.
 // It returns a suffix for an error message, or "".
-func Unseen(text []byte, line int) string {
+func SyntaxHint(text []byte, line int) string {
 	lines := strings.Split(string(text), "\n")
 	if line < 1 || line > len(lines) {
 		return ""

@@ -9,7 +9,7 @@ import (
 
 // Duplicates returns the paths, relative to below, of the keys that a mapping has more than once.
 // A key that repeats the same scalar is harmless and not returned.
-func (t *Text) Duplicates(below ...string) [][]string {
+func (t *Source) Duplicates(below ...string) [][]string {
 	var out [][]string
 	for _, node := range t.documents {
 		for i := 0; i < len(below) && node != nil; i++ {

@@ -15,7 +15,7 @@ import (
 
 // SplitPath splits a field path such as "spec.strategy.canary.steps[2].setWeight" or
 // "metadata.annotations[example.com/owner]" into its elements.
-func Path(field string) []string {
+func SplitPath(field string) []string {
 	var out []string
 	for field != "" {
 		end := strings.IndexAny(field, ".[")
@@ -38,7 +38,7 @@ func Path(field string) []string {
 }
 
 // JoinPath is the inverse of SplitPath.
-func Join(path []string) string {
+func JoinPath(path []string) string {
 	var out strings.Builder
 	for _, field := range path {
 		_, notIndex := strconv.Atoi(field)
@@ -55,21 +55,21 @@ func Join(path []string) string {
 }
 
 // Source is parsed YAML or JSON text with line numbers.
-type Text struct {
+type Source struct {
 	documents []*yaml.Node
 	before    int
 }
 
 // surrogateEscape matches JSON's UTF-16 surrogate escapes, which YAML rejects.
-var escaped = regexp.MustCompile(`\\u[dD][89a-fA-F][0-9a-fA-F]{2}`)
+var surrogateEscape = regexp.MustCompile(`\\u[dD][89a-fA-F][0-9a-fA-F]{2}`)
 
 // Parse parses text that starts on line first (from 1) of its file. On a syntax error it also
 // returns the documents before the error.
-func Parse(text []byte, first int) (*Text, error) {
+func Parse(text []byte, first int) (*Source, error) {
 	if bytes.Contains(text, []byte(`\u`)) {
-		text = escaped.ReplaceAll(text, []byte(`\u0020`))
+		text = surrogateEscape.ReplaceAll(text, []byte(`\u0020`))
 	}
-	out := &Text{before: first - 1}
+	out := &Source{before: first - 1}
 	for d := yaml.NewDecoder(bytes.NewReader(text)); ; {
 		var root yaml.Node
 		if err := d.Decode(&root); errors.Is(err, io.EOF) {
@@ -82,7 +82,7 @@ func Parse(text []byte, first int) (*Text, error) {
 }
 
 // Position is the result of looking up a field path.
-type Place struct {
+type Position struct {
 	// Line is the line (from 1) of the deepest existing field of the path. It is 0 for empty text.
 	Line int
 	// Depth is the number of path elements that exist.
@@ -95,8 +95,8 @@ type Place struct {
 
 // Find follows path as far as it exists. If there are several documents, as in Helm values files,
 // the last one that sets the path wins.
-func (t *Text) Find(path ...string) Place {
-	var best Place
+func (t *Source) Find(path ...string) Position {
+	var best Position
 	for _, root := range slices.Backward(t.documents) {
 		found := follow(root, path)
 		found.Line += t.before
@@ -110,8 +110,8 @@ func (t *Text) Find(path ...string) Place {
 	return best
 }
 
-func follow(node *yaml.Node, path []string) Place {
-	at := Place{Line: node.Line}
+func follow(node *yaml.Node, path []string) Position {
+	at := Position{Line: node.Line}
 	for node = target(node); at.Depth < len(path); at.Depth++ {
 		line, value := entry(node, path[at.Depth], 0)
 		if value == nil {
@@ -133,7 +133,7 @@ func target(node *yaml.Node) *yaml.Node {
 }
 
 // maxMergeDepth limits nested merge keys, because a mapping can merge itself.
-const maxMerged = 20
+const maxMergeDepth = 20
 
 // entry returns the line and value of a mapping field or list item, or a nil node if it is missing.
 // The last duplicate key wins, and a mapping's own keys take precedence over merged ones
@@ -150,7 +150,7 @@ func entry(node *yaml.Node, name string, merged int) (int, *yaml.Node) {
 				return key.Line, node.Content[i+1]
 			}
 		}
-		for i := 0; i+1 < len(node.Content) && merged < maxMerged; i += 2 {
+		for i := 0; i+1 < len(node.Content) && merged < maxMergeDepth; i += 2 {
 			if node.Content[i].Tag != "!!merge" {
 				continue
 			}

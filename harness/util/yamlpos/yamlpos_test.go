@@ -11,7 +11,7 @@ import (
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
-func TestPathsAreReadAsPeopleWriteThem(t *testing.T) {
+func TestSplitAndJoinPath(t *testing.T) {
 	t.Parallel()
 	for written, want := range map[string][]string{
 		"":                      nil,
@@ -21,11 +21,11 @@ func TestPathsAreReadAsPeopleWriteThem(t *testing.T) {
 		"[3]":                   {"3"},
 		"meta[example.com/x].y": {"meta", "example.com/x", "y"},
 	} {
-		got := yamlpos.Path(written)
+		got := yamlpos.SplitPath(written)
 		if !slices.Equal(got, want) {
 			t.Errorf("%q: %q, want %q", written, got, want)
 		}
-		if back := yamlpos.Join(got); back != written {
+		if back := yamlpos.JoinPath(got); back != written {
 			t.Errorf("%q becomes %q again", written, back)
 		}
 	}
@@ -78,13 +78,13 @@ func TestFieldsHaveTheirLines(t *testing.T) {
 		"before what is broken":     {"a: 1\n---\na: [\n", "a", 1, 1, true},
 	} {
 		text, _ := yamlpos.Parse([]byte(c.text), 1)
-		if got, want := text.Find(yamlpos.Path(c.path)...), (yamlpos.Place{Line: c.line, Depth: c.depth, Final: c.final}); got != want {
+		if got, want := text.Find(yamlpos.SplitPath(c.path)...), (yamlpos.Position{Line: c.line, Depth: c.depth, Final: c.final}); got != want {
 			t.Errorf("%s: %+v, want %+v", name, got, want)
 		}
 	}
 }
 
-func TestATextWithLinesOfItsOwn(t *testing.T) {
+func TestBlockScalar(t *testing.T) {
 	t.Parallel()
 	text, err := yamlpos.Parse([]byte("a: |-\n  b: 1\nc: \"b: 1\"\n"), 1)
 	if err != nil || !text.Find("a").Block || text.Find("c").Block {
@@ -92,7 +92,7 @@ func TestATextWithLinesOfItsOwn(t *testing.T) {
 	}
 }
 
-func TestLinesAreThoseOfTheFile(t *testing.T) {
+func TestLineOffset(t *testing.T) {
 	t.Parallel()
 	text, err := yamlpos.Parse([]byte("a: 1\nb: 2\n"), 40)
 	if got := text.Find("b"); err != nil || got.Line != 41 {
@@ -157,7 +157,7 @@ func FuzzFind(f *testing.F) {
 		f.Add([]byte(text), "a.b.c")
 	}
 	f.Fuzz(func(t *testing.T, text []byte, field string) {
-		path := yamlpos.Path(field)
+		path := yamlpos.SplitPath(field)
 		parsed, _ := yamlpos.Parse(text, 1)
 		got := parsed.Find(path...)
 		// YAML has additional line break characters (https://yaml.org/spec/1.1/#b-break).

@@ -41,27 +41,27 @@ type Manifest struct {
 	Format string `json:"format"`
 	ID     string `json:"id"`
 	// StartTime and ReckonVersion record when the campaign was started and by which version.
-	Began  time.Time `json:"began"`
-	Reckon string    `json:"reckon"`
+	StartTime     time.Time `json:"began"`
+	ReckonVersion string    `json:"reckon"`
 	// Drill and Overrides are the inputs from which the plan can be recomputed.
 	Drill     string         `json:"drill"`
 	Overrides plan.Overrides `json:"overrides"`
 	// Gate holds the additional inputs of `reckon gate`. It is nil for a drill.
-	Gate *Gate `json:"gate,omitempty"`
+	Gate *GateSpec `json:"gate,omitempty"`
 	// Pods is set if the cells run in a Kubernetes Job.
-	Pods *Pods `json:"pods,omitempty"`
+	Pods *JobSpec `json:"pods,omitempty"`
 	// ShardInfo is set if the campaign is a shard.
-	Part     *Part  `json:"part,omitempty"`
-	PlanHash string `json:"planHash"`
+	ShardInfo *ShardInfo `json:"part,omitempty"`
+	PlanHash  string     `json:"planHash"`
 	// Plan is the full plan, and SelectedCells names the cells that match the filters.
-	Plan   *plan.Plan `json:"plan"`
-	Chosen []string   `json:"chosen"`
+	Plan          *plan.Plan `json:"plan"`
+	SelectedCells []string   `json:"chosen"`
 	// Predictions holds the prediction for each chosen cell, by cell name.
-	Keys map[string]Key `json:"keys"`
+	Predictions map[string]PredictionSummary `json:"keys"`
 }
 
 // GateSpec describes the upgrade that a gate evaluates: one component, from one version to another.
-type Gate struct {
+type GateSpec struct {
 	Component string `json:"component"`
 	From      string `json:"from"`
 	To        string `json:"to"`
@@ -73,7 +73,7 @@ type Gate struct {
 }
 
 // JobSpec describes the Kubernetes Job that runs a campaign on the user's cluster.
-type Pods struct {
+type JobSpec struct {
 	Context   string `json:"context"`
 	Namespace string `json:"namespace"`
 	Image     string `json:"image"`
@@ -91,7 +91,7 @@ func (m *Manifest) Dir(results string) string { return filepath.Join(results, ca
 func (m *Manifest) Cells() []plan.Cell {
 	var out []plan.Cell
 	for _, c := range m.Plan.Cells {
-		if slices.Contains(m.Chosen, c.Name) {
+		if slices.Contains(m.SelectedCells, c.Name) {
 			out = append(out, c)
 		}
 	}
@@ -99,23 +99,23 @@ func (m *Manifest) Cells() []plan.Cell {
 }
 
 // AllRuns returns every repetition of the chosen cells, whether finished or not.
-func (m *Manifest) All() []Left {
-	var out []Left
+func (m *Manifest) AllRuns() []PendingRun {
+	var out []PendingRun
 	for _, c := range m.Cells() {
 		for n := 1; n <= c.Repeat; n++ {
-			out = append(out, Left{Cell: c, Repetition: n})
+			out = append(out, PendingRun{Cell: c, Repetition: n})
 		}
 	}
 	return out
 }
 
 // RunCount returns the total number of runs.
-func (m *Manifest) Runs() int { return len(m.All()) }
+func (m *Manifest) RunCount() int { return len(m.AllRuns()) }
 
 // Campaign is a campaign that this process has locked, so that no other process can run it.
 type Campaign struct {
 	Manifest
-	hold *hold
+	lock *campaignLock
 }
 
 // Begin creates and locks a new campaign below results. Its ID is made of the time and the drill's
@@ -129,29 +129,29 @@ func Begin(results string, m Manifest, cells []plan.Cell) (*Campaign, error) {
 
 // choose sets the cells to run and their predictions. It can be slow, and writes nothing.
 func (m *Manifest) choose(cells []plan.Cell) error {
-	m.Format, m.PlanHash, m.Keys, m.Chosen = Format, m.Plan.Hash(), map[string]Key{}, nil
+	m.Format, m.PlanHash, m.Predictions, m.SelectedCells = Format, m.Plan.Hash(), map[string]PredictionSummary{}, nil
 	for _, c := range cells {
-		key, err := KeyOf(c)
+		key, err := SummarizePrediction(c)
 		if err != nil {
 			return err
 		}
-		m.Chosen, m.Keys[c.Name] = append(m.Chosen, c.Name), key
+		m.SelectedCells, m.Predictions[c.Name] = append(m.SelectedCells, c.Name), key
 	}
 	return nil
 }
 
 // create writes the campaign's directory and locks it.
 func (m *Manifest) create(results string) (*Campaign, error) {
-	name := m.Began.UTC().Format(engine.TimeFormat) + "-" + m.Plan.Drill
-	if m.Part != nil {
-		name += fmt.Sprintf("-%d-of-%d", m.Part.Shard.Number, m.Part.Shard.Of)
+	name := m.StartTime.UTC().Format(engine.TimeFormat) + "-" + m.Plan.Drill
+	if m.ShardInfo != nil {
+		name += fmt.Sprintf("-%d-of-%d", m.ShardInfo.Shard.Number, m.ShardInfo.Shard.Total)
 	}
 	dir, err := makeDir(results, name)
 	if err != nil {
 		return nil, fmt.Errorf("making the campaign's directory: %w", err)
 	}
 	m.ID = filepath.Base(dir)
-	h, err := take(dir)
+	h, err := lockDir(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -199,7 +199,7 @@ func resume(results, name string, kind func(*Manifest) bool) (*Campaign, error) 
 	if err != nil {
 		return nil, err
 	}
-	h, err := take(m.Dir(results))
+	h, err := lockDir(m.Dir(results))
 	if err != nil {
 		return nil, err
 	}
@@ -207,11 +207,11 @@ func resume(results, name string, kind func(*Manifest) bool) (*Campaign, error) 
 }
 
 // Release unlocks the campaign, so that another process can resume it.
-func (c *Campaign) Release() { c.hold.release() }
+func (c *Campaign) Release() { c.lock.release() }
 
 // ReadDir reads the manifest in the campaign directory path and returns the enclosing results
 // directory. ok is false if there is no valid manifest.
-func At(path string) (m *Manifest, results string, ok bool) {
+func ReadDir(path string) (m *Manifest, results string, ok bool) {
 	m, err := read(filepath.Join(path, manifestFile))
 	if err != nil {
 		return nil, "", false
@@ -271,7 +271,7 @@ func List(results string) ([]*Manifest, error) {
 		m.ID = e.Name()
 		out = append(out, m)
 	}
-	slices.SortStableFunc(out, func(a, b *Manifest) int { return a.Began.Compare(b.Began) })
+	slices.SortStableFunc(out, func(a, b *Manifest) int { return a.StartTime.Compare(b.StartTime) })
 	return out, nil
 }
 
@@ -313,8 +313,8 @@ func (m *Manifest) validate() error {
 			return fmt.Errorf("%s is %q, expected a name and not a path", name[0], name[1])
 		}
 	}
-	if m.Part != nil && m.Part.Shard.Of > len(m.Part.Cells) {
-		return fmt.Errorf("part.shard is %s, expected at most one shard for each of the %d cells", m.Part.Shard, len(m.Part.Cells))
+	if m.ShardInfo != nil && m.ShardInfo.Shard.Total > len(m.ShardInfo.Cells) {
+		return fmt.Errorf("part.shard is %s, expected at most one shard for each of the %d cells", m.ShardInfo.Shard, len(m.ShardInfo.Cells))
 	}
 	return nil
 }

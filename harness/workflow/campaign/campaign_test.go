@@ -49,7 +49,7 @@ func begin(t *testing.T, results string) *campaign.Campaign {
 	if i < 0 {
 		t.Fatalf("the drill %s has no cell %s", drill, cell)
 	}
-	c, err := campaign.Begin(results, campaign.Manifest{Began: began, Reckon: "test", Drill: drill, Plan: p}, p.Cells[i:i+1])
+	c, err := campaign.Begin(results, campaign.Manifest{StartTime: began, ReckonVersion: "test", Drill: drill, Plan: p}, p.Cells[i:i+1])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func rewrite(t *testing.T, dir engine.RunDir, file string, change func([]byte) [
 	}
 }
 
-func TestWhatIsRunAgain(t *testing.T) {
+func TestProgressFindsPendingRuns(t *testing.T) {
 	t.Parallel()
 	all := []string{engine.RecordingFile, engine.VerdictFile}
 	half := func(text []byte) []byte { return text[:len(text)/2] }
@@ -147,9 +147,9 @@ func TestWhatIsRunAgain(t *testing.T) {
 			results := t.TempDir()
 			held := begin(t, results)
 			c.runs(t, results, held)
-			done, left, err := held.Survey(results)
+			done, left, err := held.Progress(results)
 			if c.differs != "" {
-				if _, ok := errors.AsType[*campaign.DiffersError](err); !ok || !strings.Contains(err.Error(), c.differs) {
+				if _, ok := errors.AsType[*campaign.MismatchError](err); !ok || !strings.Contains(err.Error(), c.differs) {
 					t.Errorf("error %v, want %s", err, c.differs)
 				}
 				return
@@ -175,33 +175,33 @@ func TestWhatIsRunAgain(t *testing.T) {
 	}
 }
 
-func TestAPeekCountsWhatASurveyFinds(t *testing.T) {
+func TestStoredVerdictsCountCompletedRuns(t *testing.T) {
 	t.Parallel()
 	results := t.TempDir()
 	c := begin(t, results)
 	for want, files := range [][]string{{engine.RecordingFile}, {engine.RecordingFile, engine.VerdictFile}} {
 		add(t, results, c, "1", files...)
-		verdicts, err := c.Peek(results)
-		if outcomes := campaign.OutcomesOf(verdicts); err != nil || outcomes.Done() != want {
+		verdicts, err := c.StoredVerdicts(results)
+		if outcomes := campaign.CountOutcomes(verdicts); err != nil || outcomes.Done() != want {
 			t.Errorf("%v, %v, want %d done", outcomes, err, want)
 		}
 	}
 }
 
-func TestOneProcessHoldsACampaign(t *testing.T) {
+func TestCampaignLockIsExclusive(t *testing.T) {
 	t.Parallel()
 	results := t.TempDir()
 	c := begin(t, results)
 	_, err := campaign.Resume(results, campaign.Latest)
-	held, ok := errors.AsType[*campaign.HeldError](err)
-	if !ok || held.By.PID != os.Getpid() || held.ID != c.ID {
+	held, ok := errors.AsType[*campaign.LockedError](err)
+	if !ok || held.Holder.PID != os.Getpid() || held.ID != c.ID {
 		t.Errorf("a campaign under way was resumed: %v", err)
 	}
-	if by, running := campaign.RunBy(results, c.ID); !running || by.PID != os.Getpid() {
+	if by, running := campaign.RunningProcess(results, c.ID); !running || by.PID != os.Getpid() {
 		t.Errorf("run by %v, %v", by, running)
 	}
 	c.Release()
-	if by, running := campaign.RunBy(results, c.ID); running {
+	if by, running := campaign.RunningProcess(results, c.ID); running {
 		t.Errorf("run by %v after its end", by)
 	}
 	again, err := campaign.Resume(results, campaign.Latest)
@@ -212,7 +212,7 @@ func TestOneProcessHoldsACampaign(t *testing.T) {
 }
 
 // A lock file that names a dead process does not block resuming.
-func TestADeadHolderHoldsNothing(t *testing.T) {
+func TestStaleLockIsIgnored(t *testing.T) {
 	t.Parallel()
 	results := t.TempDir()
 	c := begin(t, results)
@@ -225,7 +225,7 @@ func TestADeadHolderHoldsNothing(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(results, "campaigns", c.ID, "lock"), []byte(self.String()+"\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if by, running := campaign.RunBy(results, c.ID); running {
+	if by, running := campaign.RunningProcess(results, c.ID); running {
 		t.Errorf("%v is dead, and said to run the campaign", by)
 	}
 	again, err := campaign.Resume(results, c.ID)

@@ -14,18 +14,18 @@ import (
 
 // MismatchError reports that a campaign's plan, predictions or binaries have changed since it
 // started, so new runs would not be comparable with the finished ones.
-type DiffersError struct {
+type MismatchError struct {
 	ID string
 	// Differences has one line per difference.
-	What []string
+	Differences []string
 }
 
-func (e *DiffersError) Error() string {
+func (e *MismatchError) Error() string {
 	more := ""
-	if n := len(e.What) - 1; n > 0 {
+	if n := len(e.Differences) - 1; n > 0 {
 		more = fmt.Sprintf(" (and %d more)", n)
 	}
-	return fmt.Sprintf("the campaign %s cannot go on, begin another: %s%s", e.ID, e.What[0], more)
+	return fmt.Sprintf("the campaign %s cannot go on, begin another: %s%s", e.ID, e.Differences[0], more)
 }
 
 // ResumeOverrides returns the overrides that reproduce the campaign's plan. The campaign keeps
@@ -33,7 +33,7 @@ func (e *DiffersError) Error() string {
 func (m *Manifest) ResumeOverrides() plan.Overrides {
 	o := m.Overrides
 	for _, c := range m.Plan.Cells {
-		if !c.AboutKubernetes() {
+		if !c.TestsKubernetesVersion() {
 			o.DefaultKubernetes = c.Versions[scenario.Kubernetes]
 			break
 		}
@@ -49,11 +49,11 @@ func (m *Manifest) Check(today *plan.Plan) error {
 		if len(out) > 0 {
 			break // the first difference is enough
 		}
-		key, err := KeyOf(c)
+		key, err := SummarizePrediction(c)
 		if err != nil {
 			return err
 		}
-		out = keysDiffer(c.Name, m.Keys[c.Name], key)
+		out = predictionsDiffer(c.Name, m.Predictions[c.Name], key)
 	}
 	return m.differ(out)
 }
@@ -62,7 +62,7 @@ func (m *Manifest) differ(what []string) error {
 	if len(what) == 0 {
 		return nil
 	}
-	return &DiffersError{ID: m.ID, What: what}
+	return &MismatchError{ID: m.ID, Differences: what}
 }
 
 func plansDiffer(then, now []plan.Cell) []string {
@@ -139,7 +139,7 @@ func compact(raw json.RawMessage) string {
 	return string(out)
 }
 
-func keysDiffer(cell string, then, now Key) []string {
+func predictionsDiffer(cell string, then, now PredictionSummary) []string {
 	of := "cell " + cell + ": "
 	out := changes(of+"the ", map[string]string{"model": then.Model}, map[string]string{"model": now.Model})
 	out = append(out, changes(of+"the prediction of claim ", then.Claims, now.Claims)...)
@@ -179,14 +179,14 @@ func quoted(s string) string {
 }
 
 // CellComponents lists the components that a run of the cell would record in its header.
-type Parts struct {
+type CellComponents struct {
 	Cell       plan.Cell
 	Components []recording.Component
 }
 
 // CheckBinaries returns a *MismatchError if the next runs would use different binaries than the
 // finished ones. That happens if a version was rebuilt or its source directory was edited.
-func (m *Manifest) CheckBinaries(done []Run, next []Parts) error {
+func (m *Manifest) CheckBinaries(done []CompletedRun, next []CellComponents) error {
 	var out []string
 	for _, r := range done {
 		for _, then := range r.Report.Header.Components {

@@ -11,7 +11,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-func TestWhatDiffersIsSaid(t *testing.T) {
+func TestCheckReportsDifferences(t *testing.T) {
 	t.Parallel()
 	const first = "rollback-window[argo-rollouts=v1.7.2,routing=services]"
 	for name, c := range map[string]struct {
@@ -32,9 +32,9 @@ func TestWhatDiffersIsSaid(t *testing.T) {
 		"a guard": {change: func(_ *campaign.Manifest, today *plan.Plan) {
 			today.Cells[0].Guards = map[string]float64{"overload": 2}
 		}, want: "cell " + first + ": guard overload was not there and is 2"},
-		"the model":            {change: key(func(k *campaign.Key) { k.Model = "rollouts 1.8 as of yesterday" }), want: "cell " + cell + ": the model was rollouts 1.8 as of yesterday and is rollouts 1.8.0-1.8.2"},
-		"a prediction":         {change: key(func(k *campaign.Key) { k.Claims["weights"] = "0 → 5" }), want: "cell " + cell + ": the prediction of claim weights was 0 → 5 and is 0 → 100 → 0"},
-		"a claim that is gone": {change: key(func(k *campaign.Key) { k.Claims["peace"] = "always" }), want: "cell " + cell + ": the prediction of claim peace was always and is not there"},
+		"the model":            {change: changePrediction(func(k *campaign.PredictionSummary) { k.Model = "rollouts 1.8 as of yesterday" }), want: "cell " + cell + ": the model was rollouts 1.8 as of yesterday and is rollouts 1.8.0-1.8.2"},
+		"a prediction":         {change: changePrediction(func(k *campaign.PredictionSummary) { k.Claims["weights"] = "0 → 5" }), want: "cell " + cell + ": the prediction of claim weights was 0 → 5 and is 0 → 100 → 0"},
+		"a claim that is gone": {change: changePrediction(func(k *campaign.PredictionSummary) { k.Claims["peace"] = "always" }), want: "cell " + cell + ": the prediction of claim peace was always and is not there"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -51,7 +51,7 @@ func TestWhatDiffersIsSaid(t *testing.T) {
 				return
 			}
 			want := "the campaign " + held.ID + " cannot go on, begin another: " + c.want
-			if _, ok := errors.AsType[*campaign.DiffersError](err); !ok || !strings.HasPrefix(err.Error(), want) || strings.Contains(err.Error(), "\n") {
+			if _, ok := errors.AsType[*campaign.MismatchError](err); !ok || !strings.HasPrefix(err.Error(), want) || strings.Contains(err.Error(), "\n") {
 				t.Errorf("\n got %v\nwant %s", err, want)
 			}
 		})
@@ -59,16 +59,16 @@ func TestWhatDiffersIsSaid(t *testing.T) {
 }
 
 // changePrediction returns a function that edits the prediction stored in a manifest.
-func key(change func(*campaign.Key)) func(*campaign.Manifest, *plan.Plan) {
+func changePrediction(change func(*campaign.PredictionSummary)) func(*campaign.Manifest, *plan.Plan) {
 	return func(m *campaign.Manifest, _ *plan.Plan) {
-		k := m.Keys[cell]
+		k := m.Predictions[cell]
 		change(&k)
-		m.Keys[cell] = k
+		m.Predictions[cell] = k
 	}
 }
 
 // A manifest that is read back still matches its plan.
-func TestAManifestThatIsReadAgainDiffersInNothing(t *testing.T) {
+func TestManifestRoundTrip(t *testing.T) {
 	t.Parallel()
 	results := t.TempDir()
 	begin(t, results).Release()
@@ -106,9 +106,9 @@ func TestOtherBinariesAreNotMixed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			done := campaign.Run{Cell: plan.Cell{Versions: c.thenCell}, Report: report.Run{Header: recording.Header{Components: c.then}}}
-			next := campaign.Parts{Cell: plan.Cell{Versions: c.nowCell}, Components: c.now}
-			err := (&campaign.Manifest{ID: "x"}).CheckBinaries([]campaign.Run{done, done}, []campaign.Parts{next, next})
+			done := campaign.CompletedRun{Cell: plan.Cell{Versions: c.thenCell}, Report: report.RunData{Header: recording.Header{Components: c.then}}}
+			next := campaign.CellComponents{Cell: plan.Cell{Versions: c.nowCell}, Components: c.now}
+			err := (&campaign.Manifest{ID: "x"}).CheckBinaries([]campaign.CompletedRun{done, done}, []campaign.CellComponents{next, next})
 			if c.want == "" && err != nil || c.want != "" && (err == nil || err.Error() != "the campaign x cannot go on, begin another: "+c.want) {
 				t.Errorf("%v, want %s", err, c.want)
 			}

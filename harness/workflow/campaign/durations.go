@@ -9,13 +9,13 @@ import (
 
 // DurationHistory stores how long runs took relative to their planned duration. The ratios carry
 // over to cells with other parameters.
-type Durations struct {
+type DurationHistory struct {
 	cells, scenarios map[string][]float64
 	all              []float64
 }
 
 // Add records the duration of a run, including starting a dedicated cluster.
-func (d *Durations) Add(c plan.Cell, took time.Duration) {
+func (d *DurationHistory) Add(c plan.Cell, took time.Duration) {
 	if c.ExpectedSec <= 0 {
 		return
 	}
@@ -36,11 +36,11 @@ func keysOf(c plan.Cell) (cell, scenario string) {
 }
 
 // DurationEstimate is an estimated duration: the lower quartile, median and upper quartile.
-type Span struct{ Low, Median, High time.Duration }
+type DurationEstimate struct{ Low, Median, High time.Duration }
 
 // Estimate predicts the duration of one run of the cell. It uses past runs of the same cell, or
 // else of the same scenario, or else all runs. Without history it returns the planned duration.
-func (d *Durations) Of(c plan.Cell) Span {
+func (d *DurationHistory) Estimate(c plan.Cell) DurationEstimate {
 	cell, scenario := keysOf(c)
 	ratios := []float64{1}
 	for _, some := range [][]float64{d.cells[cell], d.scenarios[scenario], d.all} {
@@ -50,9 +50,9 @@ func (d *Durations) Of(c plan.Cell) Span {
 		}
 	}
 	at := func(share float64) time.Duration {
-		return time.Duration(quantile(ratios, share) * float64(c.Expected())).Round(time.Millisecond)
+		return time.Duration(quantile(ratios, share) * float64(c.ExpectedDuration())).Round(time.Millisecond)
 	}
-	return Span{at(0.25), at(0.5), at(0.75)}
+	return DurationEstimate{at(0.25), at(0.5), at(0.75)}
 }
 
 // quantile returns a quantile of sorted values, with linear interpolation.
@@ -66,42 +66,42 @@ func quantile(sorted []float64, share float64) float64 {
 }
 
 // UnfinishedRun is a run that is pending or has been running for Elapsed.
-type Remaining struct {
-	Cell  plan.Cell
-	Since time.Duration
+type UnfinishedRun struct {
+	Cell    plan.Cell
+	Elapsed time.Duration
 }
 
 // EstimateRemaining predicts how long the runs take at the given parallelism. The result is never
 // less than the longest run.
-func (d *Durations) Left(runs []Remaining, parallel int) Span {
-	var sum, longest Span
+func (d *DurationHistory) EstimateRemaining(runs []UnfinishedRun, parallel int) DurationEstimate {
+	var sum, longest DurationEstimate
 	for _, r := range runs {
-		of := d.Of(r.Cell)
-		of = Span{max(0, of.Low-r.Since), max(0, of.Median-r.Since), max(0, of.High-r.Since)}
-		sum = Span{sum.Low + of.Low, sum.Median + of.Median, sum.High + of.High}
-		longest = Span{max(longest.Low, of.Low), max(longest.Median, of.Median), max(longest.High, of.High)}
+		of := d.Estimate(r.Cell)
+		of = DurationEstimate{max(0, of.Low-r.Elapsed), max(0, of.Median-r.Elapsed), max(0, of.High-r.Elapsed)}
+		sum = DurationEstimate{sum.Low + of.Low, sum.Median + of.Median, sum.High + of.High}
+		longest = DurationEstimate{max(longest.Low, of.Low), max(longest.Median, of.Median), max(longest.High, of.High)}
 	}
 	n := time.Duration(max(1, parallel))
-	return Span{max(longest.Low, sum.Low/n), max(longest.Median, sum.Median/n), max(longest.High, sum.High/n)}
+	return DurationEstimate{max(longest.Low, sum.Low/n), max(longest.Median, sum.Median/n), max(longest.High, sum.High/n)}
 }
 
 // historySize is the number of recent runs that LoadDurations reads.
-const earlier = 200
+const historySize = 200
 
 // LoadDurations reads the durations of recent runs below results that have a final verdict. It
 // skips unreadable runs.
-func Earlier(results string) *Durations {
-	d := &Durations{}
+func LoadDurations(results string) *DurationHistory {
+	d := &DurationHistory{}
 	dirs, err := directories(results)
 	if err != nil {
 		return d
 	}
-	for _, dir := range dirs[max(0, len(dirs)-earlier):] {
+	for _, dir := range dirs[max(0, len(dirs)-historySize):] {
 		p, err := dir.Plan()
 		if err != nil {
 			continue
 		}
-		if _, v, err := readVerdict(dir); err == nil && Counts(v.Outcome) {
+		if _, v, err := readVerdict(dir); err == nil && IsFinal(v.Outcome) {
 			d.Add(p.Cell, time.Duration(v.LastedSec*float64(time.Second)))
 		}
 	}

@@ -13,49 +13,49 @@ import (
 )
 
 // campaignLock is a campaign's file lock. The file names the process that holds it.
-type hold struct{ lock *filelock.Lock }
+type campaignLock struct{ lock *filelock.Lock }
 
 // LockedError reports that another process is running the campaign.
-type HeldError struct {
+type LockedError struct {
 	ID string
 	// Holder identifies that process. It is zero until the process has written its identity.
-	By process.Identity
+	Holder process.Identity
 }
 
-func (e *HeldError) Error() string {
+func (e *LockedError) Error() string {
 	who := "another process"
-	if !e.By.IsZero() {
-		who = fmt.Sprintf("process %d", e.By.PID)
+	if !e.Holder.IsZero() {
+		who = fmt.Sprintf("process %d", e.Holder.PID)
 	}
 	return fmt.Sprintf("the campaign %s is being run by %s: wait for its end, or interrupt it", e.ID, who)
 }
 
 // lockDir locks a campaign's directory until it is released or this process exits.
-func take(dir string) (*hold, error) {
+func lockDir(dir string) (*campaignLock, error) {
 	path := filepath.Join(dir, lockFile)
-	lock, err := filelock.Try(path)
+	lock, err := filelock.TryLock(path)
 	if err != nil {
 		return nil, err
 	}
 	if lock == nil {
-		return nil, &HeldError{ID: filepath.Base(dir), By: holder(path)}
+		return nil, &LockedError{ID: filepath.Base(dir), Holder: holder(path)}
 	}
 	self, err := process.Self()
 	if errors.Is(err, process.ErrUnsupported) {
 		self, err = process.Identity{PID: os.Getpid()}, nil
 	}
 	if err == nil {
-		err = lock.Note(self.String() + "\n")
+		err = lock.WriteContent(self.String() + "\n")
 	}
 	if err != nil {
 		lock.Release()
 		return nil, fmt.Errorf("locking the campaign: %w", err)
 	}
-	return &hold{lock}, nil
+	return &campaignLock{lock}, nil
 }
 
-func (h *hold) release() {
-	_ = h.lock.Note("") // clear the holder's identity
+func (h *campaignLock) release() {
+	_ = h.lock.WriteContent("") // clear the holder's identity
 	h.lock.Release()
 }
 
@@ -74,7 +74,7 @@ func holder(path string) process.Identity {
 
 // RunningProcess returns the process that is running a campaign, if any. It takes no lock, so the
 // result may be stale.
-func RunBy(results, id string) (process.Identity, bool) {
+func RunningProcess(results, id string) (process.Identity, bool) {
 	by := holder(filepath.Join(results, campaignsDir, id, lockFile))
 	return by, by.Alive()
 }

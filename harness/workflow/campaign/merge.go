@@ -22,28 +22,28 @@ import (
 )
 
 // ShardInfo marks a campaign as one shard of a plan that several machines run.
-type Part struct {
+type ShardInfo struct {
 	Shard plan.Shard `json:"shard"`
 	// Cells names the cells of all shards together.
 	Cells []string `json:"cells"`
 }
 
 // MergeInput is a campaign to merge, usually a shard, and its results directory.
-type Piece struct {
+type MergeInput struct {
 	*Manifest
 	Results string
 }
 
 // maxSearchDepth limits how deep FindMergeInputs searches. CI systems put each machine's artifact
 // into a separate subdirectory.
-const deepest = 4
+const maxSearchDepth = 4
 
 // FindMergeInputs returns the campaigns at or below paths. If any of them are shards, it returns
 // only the shards.
-func Pieces(paths []string) ([]Piece, error) {
-	var out []Piece
+func FindMergeInputs(paths []string) ([]MergeInput, error) {
+	var out []MergeInput
 	for _, path := range paths {
-		some, err := below(path)
+		some, err := campaignsBelow(path)
 		if err != nil {
 			return nil, err
 		}
@@ -52,24 +52,24 @@ func Pieces(paths []string) ([]Piece, error) {
 		}
 		out = append(out, some...)
 	}
-	if slices.ContainsFunc(out, Piece.whole) && !slices.ContainsFunc(out, func(p Piece) bool { return !p.whole() }) {
+	if slices.ContainsFunc(out, MergeInput.isUnsharded) && !slices.ContainsFunc(out, func(p MergeInput) bool { return !p.isUnsharded() }) {
 		return out, nil
 	}
-	return slices.DeleteFunc(out, Piece.whole), nil
+	return slices.DeleteFunc(out, MergeInput.isUnsharded), nil
 }
 
 // isUnsharded reports whether the campaign is not a shard.
-func (p Piece) whole() bool { return p.Part == nil }
+func (p MergeInput) isUnsharded() bool { return p.ShardInfo == nil }
 
-func below(path string) ([]Piece, error) {
-	if m, results, ok := At(path); ok {
-		return []Piece{{m, results}}, nil
+func campaignsBelow(path string) ([]MergeInput, error) {
+	if m, results, ok := ReadDir(path); ok {
+		return []MergeInput{{m, results}}, nil
 	}
 	if file := filepath.Join(path, manifestFile); exists(file) {
 		_, err := read(file)
 		return nil, err
 	}
-	var out []Piece
+	var out []MergeInput
 	err := filepath.WalkDir(path, func(at string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil || !entry.IsDir():
@@ -79,11 +79,11 @@ func below(path string) ([]Piece, error) {
 			all, err := List(results)
 			for _, m := range all {
 				if m.Gate == nil {
-					out = append(out, Piece{m, results})
+					out = append(out, MergeInput{m, results})
 				}
 			}
 			return cmp.Or(err, fs.SkipDir)
-		case entry.Name() == engine.RunsDir, strings.Count(strings.TrimPrefix(at, path), string(filepath.Separator)) >= deepest:
+		case entry.Name() == engine.RunsDir, strings.Count(strings.TrimPrefix(at, path), string(filepath.Separator)) >= maxSearchDepth:
 			return fs.SkipDir
 		}
 		return nil
@@ -97,31 +97,31 @@ func exists(path string) bool {
 }
 
 // MergeError reports that campaigns are not shards of the same campaign.
-type PiecesError struct {
+type MergeError struct {
 	// Problems has one line per problem.
-	What []string
+	Problems []string
 }
 
-func (e *PiecesError) Error() string {
-	return "these are no pieces of one campaign: " + strings.Join(e.What, "; ")
+func (e *MergeError) Error() string {
+	return "these are no pieces of one campaign: " + strings.Join(e.Problems, "; ")
 }
 
 // FindMissing lists the missing shards or, if no shard is missing, the missing cells. It returns a
 // *MergeError if the inputs have different plans, were sharded differently or overlap.
-func Lacks(pieces []Piece) ([]string, error) {
-	first := pieces[0]
+func FindMissing(inputs []MergeInput) ([]string, error) {
+	first := inputs[0]
 	var wrong []string
 	has := map[string]string{} // cell name to the input that has it
-	for _, p := range pieces {
+	for _, p := range inputs {
 		if p.PlanHash != first.PlanHash {
 			wrong = append(wrong, fmt.Sprintf("%s has the plan %s and %s has %s", first.name(), first.PlanHash, p.name(), p.PlanHash))
 			continue
 		}
-		if p.of() != first.of() || !slices.Equal(p.together(), first.together()) {
+		if p.shardCount() != first.shardCount() || !slices.Equal(p.allCells(), first.allCells()) {
 			wrong = append(wrong, fmt.Sprintf("%s and %s are not of the same deal", first.name(), p.name()))
 			continue
 		}
-		for _, cell := range p.Chosen {
+		for _, cell := range p.SelectedCells {
 			if other, twice := has[cell]; twice {
 				wrong = append(wrong, fmt.Sprintf("%s and %s both have %s", other, p.name(), cell))
 				break
@@ -130,50 +130,50 @@ func Lacks(pieces []Piece) ([]string, error) {
 		}
 	}
 	if len(wrong) > 0 {
-		return nil, &PiecesError{wrong}
+		return nil, &MergeError{wrong}
 	}
-	lacking := slices.DeleteFunc(slices.Clone(first.together()), func(cell string) bool { return has[cell] != "" })
-	if len(lacking) == 0 {
+	absent := slices.DeleteFunc(slices.Clone(first.allCells()), func(cell string) bool { return has[cell] != "" })
+	if len(absent) == 0 {
 		return nil, nil
 	}
-	return first.missing(pieces, lacking), nil
+	return first.missing(inputs, absent), nil
 }
 
 // missing names the absent shards or, if there are none, the absent cells.
-func (p Piece) missing(pieces []Piece, lacking []string) []string {
+func (p MergeInput) missing(inputs []MergeInput, absent []string) []string {
 	var out []string
-	for n := 1; n <= p.of(); n++ {
-		if !slices.ContainsFunc(pieces, func(other Piece) bool { return other.Part.Shard.Number == n }) {
-			out = append(out, "shard "+plan.Shard{Number: n, Of: p.of()}.String())
+	for n := 1; n <= p.shardCount(); n++ {
+		if !slices.ContainsFunc(inputs, func(other MergeInput) bool { return other.ShardInfo.Shard.Number == n }) {
+			out = append(out, "shard "+plan.Shard{Number: n, Total: p.shardCount()}.String())
 		}
 	}
 	if out == nil {
-		return lacking
+		return absent
 	}
 	return out
 }
 
 // name identifies the input in messages.
-func (p Piece) name() string {
+func (p MergeInput) name() string {
 	name := p.Dir(p.Results)
-	if p.Part != nil {
-		return fmt.Sprintf("shard %s (%s)", p.Part.Shard, name)
+	if p.ShardInfo != nil {
+		return fmt.Sprintf("shard %s (%s)", p.ShardInfo.Shard, name)
 	}
 	return name
 }
 
 // shardCount returns the total number of shards, or 0 for an unsharded campaign.
-func (p Piece) of() int {
-	if p.Part == nil {
+func (p MergeInput) shardCount() int {
+	if p.ShardInfo == nil {
 		return 0
 	}
-	return p.Part.Shard.Of
+	return p.ShardInfo.Shard.Total
 }
 
 // allCells returns the names of the cells of all shards.
-func (p Piece) together() []string {
-	if p.Part != nil {
-		return p.Part.Cells
+func (p MergeInput) allCells() []string {
+	if p.ShardInfo != nil {
+		return p.ShardInfo.Cells
 	}
 	var out []string
 	for _, c := range p.Plan.Cells {
@@ -185,11 +185,11 @@ func (p Piece) together() []string {
 // Merge combines compatible shards into one campaign below results. It judges their runs again and
 // copies them. Each entry of lost names a run whose recording is missing or damaged. After an error
 // or cancellation, the new campaign is removed.
-func Merge(ctx context.Context, results string, pieces []Piece, began time.Time, reckon string) (c *Campaign, done []Run, lost []string, err error) {
-	first := pieces[0]
+func Merge(ctx context.Context, results string, inputs []MergeInput, began time.Time, reckon string) (c *Campaign, done []CompletedRun, lost []string, err error) {
+	first := inputs[0]
 	m, err := interrupt.Call(ctx, func() (*Manifest, error) {
-		m := &Manifest{Began: began, Reckon: reckon, Drill: first.Drill, Overrides: first.Overrides, Plan: first.Plan}
-		return m, m.choose(slices.DeleteFunc(slices.Clone(first.Plan.Cells), func(c plan.Cell) bool { return !slices.Contains(first.together(), c.Name) }))
+		m := &Manifest{StartTime: began, ReckonVersion: reckon, Drill: first.Drill, Overrides: first.Overrides, Plan: first.Plan}
+		return m, m.choose(slices.DeleteFunc(slices.Clone(first.Plan.Cells), func(c plan.Cell) bool { return !slices.Contains(first.allCells(), c.Name) }))
 	})
 	if err != nil {
 		return nil, nil, nil, err
@@ -197,7 +197,7 @@ func Merge(ctx context.Context, results string, pieces []Piece, began time.Time,
 	if c, err = m.create(results); err != nil {
 		return nil, nil, nil, err
 	}
-	done, lost, err = c.adopt(ctx, results, pieces)
+	done, lost, err = c.adopt(ctx, results, inputs)
 	if err = cmp.Or(err, ctx.Err()); err != nil {
 		return nil, nil, nil, errors.Join(err, c.discard(results))
 	}
@@ -205,13 +205,13 @@ func Merge(ctx context.Context, results string, pieces []Piece, began time.Time,
 }
 
 // adopt copies the inputs' runs into the campaign, using one goroutine per CPU.
-func (c *Campaign) adopt(ctx context.Context, results string, pieces []Piece) (done []Run, lost []string, err error) {
-	all := c.All()
-	sources, err := interrupt.Call(ctx, func() ([]engine.RunDir, error) { return findRuns(all, pieces) })
+func (c *Campaign) adopt(ctx context.Context, results string, inputs []MergeInput) (done []CompletedRun, lost []string, err error) {
+	all := c.AllRuns()
+	sources, err := interrupt.Call(ctx, func() ([]engine.RunDir, error) { return findRuns(all, inputs) })
 	if err != nil {
 		return nil, nil, err
 	}
-	runs, broken := make([]*Run, len(all)), make([]string, len(all))
+	runs, broken := make([]*CompletedRun, len(all)), make([]string, len(all))
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(runtime.GOMAXPROCS(0))
 	for i, l := range all {
@@ -219,16 +219,16 @@ func (c *Campaign) adopt(ctx context.Context, results string, pieces []Piece) (d
 			continue
 		}
 		g.Go(func() error {
-			r, err := interrupt.Call(ctx, func() (report.Run, error) { return judgeAs(sources[i], l) })
+			r, err := interrupt.Call(ctx, func() (report.RunData, error) { return judgeAs(sources[i], l) })
 			if err != nil {
 				broken[i] = fmt.Sprintf("%s cannot be judged: %v", sources[i], err)
 				return ctx.Err()
 			}
-			dir, err := engine.CopyRun(ctx, sources[i], results, engine.RunPlan{Campaign: c.ID, Repetition: l.Repetition, Cell: l.Cell}, c.Began)
+			dir, err := engine.CopyRun(ctx, sources[i], results, engine.RunPlan{Campaign: c.ID, Repetition: l.Repetition, Cell: l.Cell}, c.StartTime)
 			if err != nil {
 				return err
 			}
-			runs[i] = &Run{Cell: l.Cell, Repetition: l.Repetition, Dir: dir, Report: withoutSeries(r)}
+			runs[i] = &CompletedRun{Cell: l.Cell, Repetition: l.Repetition, Dir: dir, Report: withoutSeries(r)}
 			return engine.WriteReports(dir, r)
 		})
 	}
@@ -247,25 +247,25 @@ func (c *Campaign) adopt(ctx context.Context, results string, pieces []Piece) (d
 }
 
 // findRuns returns the directory of each run, or "" if no input has a verdict for it.
-func findRuns(runs []Left, pieces []Piece) ([]engine.RunDir, error) {
+func findRuns(runs []PendingRun, inputs []MergeInput) ([]engine.RunDir, error) {
 	out := make([]engine.RunDir, len(runs))
-	for _, p := range pieces {
+	for _, p := range inputs {
 		dirs, err := runDirs(p.Results, p.ID)
 		if err != nil {
 			return nil, err
 		}
 		for i, l := range runs {
-			out[i] = cmp.Or(out[i], counting(dirs[slot{l.Cell.Name, l.Repetition}]))
+			out[i] = cmp.Or(out[i], selectRun(dirs[slot{l.Cell.Name, l.Repetition}]))
 		}
 	}
 	return out, nil
 }
 
 // judgeAs judges the recording in dir and checks that it belongs to the given run.
-func judgeAs(dir engine.RunDir, l Left) (report.Run, error) {
-	r, err := engine.Judge(dir, engine.Prediction)
-	if err = cmp.Or(err, engine.IsOf(r, l.Cell, l.Repetition)); err == nil && len(r.Verdict.Guards) > 0 {
-		r.Turns() // slow and cached: compute it here, so that writing the reports is quick
+func judgeAs(dir engine.RunDir, l PendingRun) (report.RunData, error) {
+	r, err := engine.Judge(dir, engine.PredictFromHeader)
+	if err = cmp.Or(err, engine.CheckIdentity(r, l.Cell, l.Repetition)); err == nil && len(r.Verdict.Guards) > 0 {
+		r.DecisiveParams() // slow and cached: compute it here, so that writing the reports is quick
 	}
 	return r, err
 }

@@ -17,23 +17,23 @@ import (
 )
 
 // shardedCells is the total number of cells across all shards in these tests.
-const dealt = 4
+const shardedCells = 4
 
 // shard creates a finished shard below dir from baseline recordings and returns its results
 // directory.
 func shard(t *testing.T, dir string, number, of int, o plan.Overrides) (results string) {
 	t.Helper()
-	results = filepath.Join(dir, plan.Shard{Number: number, Of: of}.String(), "results")
+	results = filepath.Join(dir, plan.Shard{Number: number, Total: of}.String(), "results")
 	p := planOf(t, o)
-	parts, err := plan.Deal(p.Cells[:dealt], of)
+	parts, err := plan.SplitIntoShards(p.Cells[:shardedCells], of)
 	if err != nil {
 		t.Fatal(err)
 	}
-	part := &campaign.Part{Shard: plan.Shard{Number: number, Of: of}}
-	for _, c := range p.Cells[:dealt] {
+	part := &campaign.ShardInfo{Shard: plan.Shard{Number: number, Total: of}}
+	for _, c := range p.Cells[:shardedCells] {
 		part.Cells = append(part.Cells, c.Name)
 	}
-	c, err := campaign.Begin(results, campaign.Manifest{Began: began, Reckon: "test", Drill: drill, Plan: p, Part: part}, parts[number-1])
+	c, err := campaign.Begin(results, campaign.Manifest{StartTime: began, ReckonVersion: "test", Drill: drill, Plan: p, ShardInfo: part}, parts[number-1])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,18 +60,18 @@ func TestShardsBecomeOneCampaign(t *testing.T) {
 		done        int
 		lacks, lost string
 	}{
-		"all":              {shards: []int{1, 2, 3}, done: dealt},
-		"in any order":     {shards: []int{3, 1, 2}, done: dealt},
+		"all":              {shards: []int{1, 2, 3}, done: shardedCells},
+		"in any order":     {shards: []int{3, 1, 2}, done: shardedCells},
 		"one is not there": {shards: []int{1, 3}, done: -1, lacks: "shard 2/3"},
-		"a cut recording": {shards: []int{1, 2, 3}, done: dealt - 1, lost: "cannot be judged", change: func(t *testing.T, second string) {
+		"a cut recording": {shards: []int{1, 2, 3}, done: shardedCells - 1, lost: "cannot be judged", change: func(t *testing.T, second string) {
 			rewrite(t, firstRun(t, second), engine.RecordingFile, func(text []byte) []byte { return text[:len(text)/2] })
 		}},
-		"a missing recording": {shards: []int{1, 2, 3}, done: dealt - 1, lost: "no recording in", change: func(t *testing.T, second string) {
+		"a missing recording": {shards: []int{1, 2, 3}, done: shardedCells - 1, lost: "no recording in", change: func(t *testing.T, second string) {
 			if err := os.Remove(firstRun(t, second).File(engine.RecordingFile)); err != nil {
 				t.Fatal(err)
 			}
 		}},
-		"an oversized recording": {shards: []int{1, 2, 3}, done: dealt - 1, lost: "limit of 1 GiB", change: func(t *testing.T, second string) {
+		"an oversized recording": {shards: []int{1, 2, 3}, done: shardedCells - 1, lost: "limit of 1 GiB", change: func(t *testing.T, second string) {
 			if err := os.Truncate(firstRun(t, second).File(engine.RecordingFile), int64(engine.MaxFileSize)+1); err != nil {
 				t.Fatal(err)
 			}
@@ -89,15 +89,15 @@ func TestShardsBecomeOneCampaign(t *testing.T) {
 				runs, _ := os.ReadDir(filepath.Join(results, engine.RunsDir))
 				have += len(runs)
 			}
-			pieces, err := campaign.Pieces([]string{dir})
-			if err != nil || len(pieces) != len(c.shards) {
-				t.Fatalf("%d pieces, %v", len(pieces), err)
+			inputs, err := campaign.FindMergeInputs([]string{dir})
+			if err != nil || len(inputs) != len(c.shards) {
+				t.Fatalf("%d pieces, %v", len(inputs), err)
 			}
-			lacks, err := campaign.Lacks(pieces)
-			if err != nil || strings.Join(lacks, " ") != c.lacks {
-				t.Fatalf("%q lack, %v, want %q", lacks, err, c.lacks)
+			missing, err := campaign.FindMissing(inputs)
+			if err != nil || strings.Join(missing, " ") != c.lacks {
+				t.Fatalf("%q lack, %v, want %q", missing, err, c.lacks)
 			}
-			merged, done, lost, err := campaign.Merge(t.Context(), whole, pieces, began, "test")
+			merged, done, lost, err := campaign.Merge(t.Context(), whole, inputs, began, "test")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -105,18 +105,18 @@ func TestShardsBecomeOneCampaign(t *testing.T) {
 			if c.done < 0 {
 				c.done = have
 			}
-			if len(done) != c.done || merged.Runs() != dealt || !strings.Contains(strings.Join(lost, "\n"), c.lost) || (c.lost == "") != (lost == nil) {
-				t.Fatalf("%d of %d runs, lost %q", len(done), merged.Runs(), lost)
+			if len(done) != c.done || merged.RunCount() != shardedCells || !strings.Contains(strings.Join(lost, "\n"), c.lost) || (c.lost == "") != (lost == nil) {
+				t.Fatalf("%d of %d runs, lost %q", len(done), merged.RunCount(), lost)
 			}
-			again, left, err := merged.Survey(whole)
-			if err != nil || len(again) != c.done || len(left) != dealt-c.done {
+			again, left, err := merged.Progress(whole)
+			if err != nil || len(again) != c.done || len(left) != shardedCells-c.done {
 				t.Errorf("%d are done and %d are left of what was merged, %v", len(again), len(left), err)
 			}
 		})
 	}
 }
 
-func TestWhatIsNoPieceOfOneCampaignIsNamed(t *testing.T) {
+func TestIncompatibleShardsAreReported(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		second func(t *testing.T, dir string) string
@@ -133,12 +133,12 @@ func TestWhatIsNoPieceOfOneCampaignIsNamed(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
-			pieces, err := campaign.Pieces([]string{shard(t, dir, 1, 2, plan.Overrides{}), c.second(t, dir)})
+			inputs, err := campaign.FindMergeInputs([]string{shard(t, dir, 1, 2, plan.Overrides{}), c.second(t, dir)})
 			if err != nil {
 				t.Fatal(err)
 			}
-			_, err = campaign.Lacks(pieces)
-			if _, ok := errors.AsType[*campaign.PiecesError](err); !ok || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "shard 1/2 (") {
+			_, err = campaign.FindMissing(inputs)
+			if _, ok := errors.AsType[*campaign.MergeError](err); !ok || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "shard 1/2 (") {
 				t.Errorf("%v, want one with %q", err, c.want)
 			}
 		})
@@ -170,7 +170,7 @@ func (c cancelOnceCopied) Err() error {
 
 func TestInterruptedMergeLeavesNothing(t *testing.T) {
 	t.Parallel()
-	pieces, err := campaign.Pieces([]string{shard(t, t.TempDir(), 1, 1, plan.Overrides{})})
+	inputs, err := campaign.FindMergeInputs([]string{shard(t, t.TempDir(), 1, 1, plan.Overrides{})})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -180,7 +180,7 @@ func TestInterruptedMergeLeavesNothing(t *testing.T) {
 		if early {
 			cancel()
 		}
-		_, _, _, err := campaign.Merge(cancelOnceCopied{ctx, cancel, whole}, whole, pieces, began, "test")
+		_, _, _, err := campaign.Merge(cancelOnceCopied{ctx, cancel, whole}, whole, inputs, began, "test")
 		cancel()
 		if left, _ := filepath.Glob(filepath.Join(whole, "*", "*")); !errors.Is(err, context.Canceled) || len(left) > 0 {
 			t.Errorf("early=%t: got %v, and %q is left", early, err, left)
@@ -190,7 +190,7 @@ func TestInterruptedMergeLeavesNothing(t *testing.T) {
 
 func TestMergeDoesNotFollowLinksInLogs(t *testing.T) {
 	t.Parallel()
-	from, outside := firstRun(t, shard(t, t.TempDir(), 1, dealt, plan.Overrides{})), t.TempDir()
+	from, outside := firstRun(t, shard(t, t.TempDir(), 1, shardedCells, plan.Overrides{})), t.TempDir()
 	logs := from.File(engine.LogDir)
 	copied := func() string {
 		to, err := engine.CopyRun(t.Context(), from, t.TempDir(), engine.RunPlan{}, began)
@@ -217,13 +217,13 @@ func TestMergeDoesNotFollowLinksInLogs(t *testing.T) {
 
 func TestEditedCampaignIsRejected(t *testing.T) {
 	t.Parallel()
-	results := shard(t, t.TempDir(), 1, dealt, plan.Overrides{})
+	results := shard(t, t.TempDir(), 1, shardedCells, plan.Overrides{})
 	for want, edit := range map[string]func(*campaign.Manifest){
 		`plan.drill is "x/../../../y"`:    func(m *campaign.Manifest) { m.Plan.Drill = "x/../../../y" },
 		`plan.cells[1].drill is "x/../y"`: func(m *campaign.Manifest) { m.Plan.Cells[1].Drill = "x/../y" },
 		`id is "../y"`:                    func(m *campaign.Manifest) { m.ID = "../y" },
 		"plan.cells[0].repeat is":         func(m *campaign.Manifest) { m.Plan.Cells[0].Repeat = 1 << 30 },
-		"part.shard is 1/1000000000":      func(m *campaign.Manifest) { m.Part.Shard.Of = 1e9 },
+		"part.shard is 1/1000000000":      func(m *campaign.Manifest) { m.ShardInfo.Shard.Total = 1e9 },
 	} {
 		m, err := campaign.Find(results, campaign.Latest)
 		if err != nil {
@@ -236,8 +236,8 @@ func TestEditedCampaignIsRejected(t *testing.T) {
 		if err := errors.Join(err, os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, "campaign.json"), raw, 0o644)); err != nil {
 			t.Fatal(err)
 		}
-		_, ofResults := campaign.Pieces([]string{edited})
-		_, ofDir := campaign.Pieces([]string{dir})
+		_, ofResults := campaign.FindMergeInputs([]string{edited})
+		_, ofDir := campaign.FindMergeInputs([]string{dir})
 		_, ofResume := campaign.Resume(edited, campaign.Latest)
 		for _, err := range []error{ofResults, ofDir, ofResume} {
 			if err == nil || !strings.Contains(err.Error(), want) {

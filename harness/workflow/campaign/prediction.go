@@ -12,7 +12,7 @@ import (
 
 // PredictionSummary is a compact form of a cell's prediction. Runs that were judged against
 // different predictions are not comparable.
-type Key struct {
+type PredictionSummary struct {
 	Model string `json:"model"`
 	// Claims maps claim IDs to predicted values.
 	Claims map[string]string `json:"claims"`
@@ -21,20 +21,20 @@ type Key struct {
 }
 
 // SummarizePrediction returns the current model's prediction for a cell.
-func KeyOf(c plan.Cell) (Key, error) {
+func SummarizePrediction(c plan.Cell) (PredictionSummary, error) {
 	s, params, err := c.Load()
 	if err != nil {
-		return Key{}, err
+		return PredictionSummary{}, err
 	}
-	p, err := s.Predict(scenario.Input{Params: params, Versions: plan.ModelVersions(c.Versions), On: cluster.Offered(c.Provider), Guards: c.Guards})
+	p, err := s.Predict(scenario.Input{Params: params, Versions: plan.ModelVersions(c.Versions), Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: c.Guards})
 	if err != nil {
-		return Key{}, fmt.Errorf("predicting cell %s: %w", c.Name, err)
+		return PredictionSummary{}, fmt.Errorf("predicting cell %s: %w", c.Name, err)
 	}
-	return keyOf(p), nil
+	return summarize(p), nil
 }
 
-func keyOf(p judge.Prediction) Key {
-	k := Key{Model: p.Model, Claims: map[string]string{}, Guards: map[string]string{}}
+func summarize(p judge.Prediction) PredictionSummary {
+	k := PredictionSummary{Model: p.Model, Claims: map[string]string{}, Guards: map[string]string{}}
 	for _, c := range p.Claims {
 		k.Claims[c.ID] = c.Check.Predicted()
 	}

@@ -18,16 +18,16 @@ import (
 )
 
 // CompletedRun is a repetition of a cell that has a final verdict.
-type Run struct {
+type CompletedRun struct {
 	Cell       plan.Cell
 	Repetition int
 	Dir        engine.RunDir
 	// Report omits the time series, which would use too much memory for a whole campaign.
-	Report report.Run
+	Report report.RunData
 }
 
 // PendingRun is a repetition of a cell that still has to run.
-type Left struct {
+type PendingRun struct {
 	Cell       plan.Cell
 	Repetition int
 	// Again explains why an earlier attempt does not count. It is empty if there was none.
@@ -43,15 +43,15 @@ type slot struct {
 // Progress sorts the campaign's runs into completed and pending. A run is completed if it has a
 // final verdict that judging its recording reproduces. If the current models give a different
 // verdict, the error is a *MismatchError.
-func (m *Manifest) Survey(results string) (done []Run, left []Left, err error) {
+func (m *Manifest) Progress(results string) (done []CompletedRun, left []PendingRun, err error) {
 	dirs, err := runDirs(results, m.ID)
 	if err != nil {
 		return nil, nil, err
 	}
 	var differ []string
-	for _, l := range m.All() {
-		run, again, err := look(dirs[slot{l.Cell.Name, l.Repetition}])
-		if other, ok := errors.AsType[*otherVerdict](err); ok {
+	for _, l := range m.AllRuns() {
+		run, again, err := findCompleted(dirs[slot{l.Cell.Name, l.Repetition}])
+		if other, ok := errors.AsType[*verdictChangedError](err); ok {
 			differ = append(differ, other.Error())
 			continue
 		}
@@ -95,8 +95,8 @@ func (m *Manifest) Recordings(results string) ([]engine.RunDir, error) {
 		return nil, err
 	}
 	var out []engine.RunDir
-	for _, l := range m.All() {
-		if dir := counting(dirs[slot{l.Cell.Name, l.Repetition}]); dir != "" {
+	for _, l := range m.AllRuns() {
+		if dir := selectRun(dirs[slot{l.Cell.Name, l.Repetition}]); dir != "" {
 			out = append(out, dir)
 		}
 	}
@@ -105,10 +105,10 @@ func (m *Manifest) Recordings(results string) ([]engine.RunDir, error) {
 
 // selectRun returns the first directory with a final verdict, or else the last one with any
 // verdict, or else "".
-func counting(dirs []engine.RunDir) (out engine.RunDir) {
+func selectRun(dirs []engine.RunDir) (out engine.RunDir) {
 	for _, dir := range dirs {
 		if _, v, err := readVerdict(dir); err == nil {
-			if out = dir; Counts(v.Outcome) {
+			if out = dir; IsFinal(v.Outcome) {
 				break
 			}
 		}
@@ -134,9 +134,9 @@ func directories(results string) ([]engine.RunDir, error) {
 
 // findCompleted returns the completed run among the attempts of one repetition. If there is none,
 // again explains why the last attempt does not count.
-func look(dirs []engine.RunDir) (run *Run, again string, err error) {
+func findCompleted(dirs []engine.RunDir) (run *CompletedRun, again string, err error) {
 	for _, dir := range dirs {
-		run, again, err = lookAt(dir)
+		run, again, err = checkRun(dir)
 		if run != nil || err != nil {
 			return run, "", err
 		}
@@ -144,7 +144,7 @@ func look(dirs []engine.RunDir) (run *Run, again string, err error) {
 	return nil, again, nil
 }
 
-func lookAt(dir engine.RunDir) (run *Run, again string, err error) {
+func checkRun(dir engine.RunDir) (run *CompletedRun, again string, err error) {
 	text, v, err := readVerdict(dir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -153,10 +153,10 @@ func lookAt(dir engine.RunDir) (run *Run, again string, err error) {
 		return nil, fmt.Sprintf("its verdict cannot be read: %v", err), nil
 	case v.Outcome == judge.Invalid:
 		return nil, "it was invalid: " + strings.Join(v.Reasons, "; "), nil
-	case !Counts(v.Outcome):
+	case !IsFinal(v.Outcome):
 		return nil, fmt.Sprintf("its outcome is %q", v.Outcome), nil
 	}
-	r, err := engine.Judge(dir, engine.Prediction)
+	r, err := engine.Judge(dir, engine.PredictFromHeader)
 	if err != nil {
 		return nil, fmt.Sprintf("its recording cannot be judged: %v", err), nil
 	}
@@ -165,24 +165,24 @@ func lookAt(dir engine.RunDir) (run *Run, again string, err error) {
 		return nil, "", err
 	}
 	if !bytes.Equal(text, now.Bytes()) {
-		return nil, "", &otherVerdict{dir}
+		return nil, "", &verdictChangedError{dir}
 	}
 	if err := completeReports(dir, r); err != nil {
 		return nil, "", err
 	}
-	return &Run{Dir: dir, Report: withoutSeries(r)}, "", nil
+	return &CompletedRun{Dir: dir, Report: withoutSeries(r)}, "", nil
 }
 
-func withoutSeries(r report.Run) report.Run {
-	r.Course = report.CourseOf(r)
+func withoutSeries(r report.RunData) report.RunData {
+	r.Course = report.Sparkline(r)
 	r.Set, r.Prediction = nil, judge.Prediction{}
 	return r
 }
 
 // verdictChangedError reports that the current models judge a stored run differently.
-type otherVerdict struct{ dir engine.RunDir }
+type verdictChangedError struct{ dir engine.RunDir }
 
-func (e *otherVerdict) Error() string {
+func (e *verdictChangedError) Error() string {
 	return fmt.Sprintf("today's models give another verdict on %s, as `reckon judge` shows", e.dir)
 }
 
@@ -196,7 +196,7 @@ func readVerdict(dir engine.RunDir) ([]byte, judge.Verdict, error) {
 }
 
 // completeReports writes the reports if a run was killed before it wrote all of them.
-func completeReports(dir engine.RunDir, r report.Run) error {
+func completeReports(dir engine.RunDir, r report.RunData) error {
 	for _, name := range []string{engine.JUnitFile, engine.HTMLFile} {
 		if _, err := os.Stat(dir.File(name)); errors.Is(err, fs.ErrNotExist) {
 			return engine.WriteReports(dir, r)
@@ -207,18 +207,18 @@ func completeReports(dir engine.RunDir, r report.Run) error {
 
 // IsFinal reports whether a run with this outcome is completed. An inconclusive outcome is final,
 // because retrying until it changes would bias the results.
-func Counts(o judge.Outcome) bool {
+func IsFinal(o judge.Outcome) bool {
 	return o == judge.Pass || o == judge.Fail || o == judge.Undecided
 }
 
 // OutcomeCounts holds the number of runs for each outcome.
-type Outcomes map[judge.Outcome]int
+type OutcomeCounts map[judge.Outcome]int
 
 // Done returns the number of runs with a final outcome.
-func (o Outcomes) Done() int {
+func (o OutcomeCounts) Done() int {
 	n := 0
 	for outcome, runs := range o {
-		if Counts(outcome) {
+		if IsFinal(outcome) {
 			n += runs
 		}
 	}
@@ -226,8 +226,8 @@ func (o Outcomes) Done() int {
 }
 
 // CountOutcomes counts verdicts by outcome.
-func OutcomesOf(vs []judge.Verdict) Outcomes {
-	out := Outcomes{}
+func CountOutcomes(vs []judge.Verdict) OutcomeCounts {
+	out := OutcomeCounts{}
 	for _, v := range vs {
 		out[v.Outcome]++
 	}
@@ -235,14 +235,14 @@ func OutcomesOf(vs []judge.Verdict) Outcomes {
 }
 
 // StoredVerdicts reads the campaign's verdicts without judging the recordings again.
-func (m *Manifest) Peek(results string) ([]judge.Verdict, error) {
+func (m *Manifest) StoredVerdicts(results string) ([]judge.Verdict, error) {
 	dirs, err := runDirs(results, m.ID)
 	if err != nil {
 		return nil, err
 	}
 	var out []judge.Verdict
-	for _, l := range m.All() {
-		if v := best(dirs[slot{l.Cell.Name, l.Repetition}]); v.Outcome != "" {
+	for _, l := range m.AllRuns() {
+		if v := selectVerdict(dirs[slot{l.Cell.Name, l.Repetition}]); v.Outcome != "" {
 			out = append(out, v)
 		}
 	}
@@ -251,10 +251,10 @@ func (m *Manifest) Peek(results string) ([]judge.Verdict, error) {
 
 // selectVerdict returns the first final verdict among a repetition's attempts, or else the last
 // verdict.
-func best(dirs []engine.RunDir) judge.Verdict {
+func selectVerdict(dirs []engine.RunDir) judge.Verdict {
 	var out judge.Verdict
 	for _, dir := range dirs {
-		if _, v, err := readVerdict(dir); err == nil && !Counts(out.Outcome) {
+		if _, v, err := readVerdict(dir); err == nil && !IsFinal(out.Outcome) {
 			out = v
 		}
 	}

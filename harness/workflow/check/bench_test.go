@@ -21,7 +21,7 @@ import (
 
 // writeRollouts writes n Rollouts, one per file. They use nine lists of steps, one of them
 // dominant, and realistic replica counts. Every second one has an HPA.
-func thousands(b *testing.B, n int) string {
+func writeRollouts(b *testing.B, n int) string {
 	b.Helper()
 	dir := b.TempDir()
 	random := rand.New(rand.NewPCG(1, 2))
@@ -55,13 +55,13 @@ func thousands(b *testing.B, n int) string {
 func BenchmarkCheck(b *testing.B) {
 	for _, n := range []int{1, 100, 10000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
-			dir := thousands(b, n)
+			dir := writeRollouts(b, n)
 			for b.Loop() {
 				source, err := render.Read(b.Context(), []string{dir}, render.Options{})
 				if err != nil {
 					b.Fatal(err)
 				}
-				if r := check.Run(source.Fleet, check.Options{Version: "v1.8.2", Origin: source.Origin}); len(r.Rollouts) != n {
+				if r := check.Run(source.Objects, check.Options{Version: "v1.8.2", Origin: source.Origin}); len(r.Rollouts) != n {
 					b.Fatal(len(r.Rollouts))
 				}
 			}
@@ -77,7 +77,7 @@ func BenchmarkBesideLinters(b *testing.B) {
 		{"kubeconform", "-ignore-missing-schemas", "-schema-location", rolloutSchema(b) + "/{{.ResourceKind}}.json"},
 	}
 	for _, n := range []int{1, 100, 10000} {
-		dir := thousands(b, n)
+		dir := writeRollouts(b, n)
 		for _, p := range programs {
 			b.Run(fmt.Sprint(filepath.Base(p[0]), "/", n), func(b *testing.B) {
 				if _, err := exec.LookPath(p[0]); err != nil {

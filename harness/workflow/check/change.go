@@ -17,13 +17,13 @@ import (
 
 // UpgradeEffects returns the Rollouts that a controller upgrade changes by itself, grouped by
 // effect.
-func Touched(f *manifest.Fleet, from, to string) []findings.Touched {
-	var out []findings.Touched
-	for _, t := range upgradenoop.Touches(f, from, to) {
-		i := slices.IndexFunc(out, func(same findings.Touched) bool { return same.Effect == string(t.Effect) && same.Why == t.Why })
+func UpgradeEffects(f *manifest.Set, from, to string) []findings.UpgradeEffect {
+	var out []findings.UpgradeEffect
+	for _, t := range upgradenoop.PredictImpacts(f, from, to) {
+		i := slices.IndexFunc(out, func(same findings.UpgradeEffect) bool { return same.Effect == string(t.Effect) && same.Why == t.Why })
 		if i < 0 {
 			i = len(out)
-			out = append(out, findings.Touched{Effect: string(t.Effect), Why: t.Why, Disturbs: t.Disturbs()})
+			out = append(out, findings.UpgradeEffect{Effect: string(t.Effect), Why: t.Why, Disruptive: t.IsDisruptive()})
 		}
 		out[i].Rollouts = append(out[i].Rollouts, rolloutOf(t.Rollout))
 	}
@@ -32,36 +32,38 @@ func Touched(f *manifest.Fleet, from, to string) []findings.Touched {
 
 // EditedRollouts returns the Rollouts that differ between two revisions of the manifests, grouped
 // by identical changes. It uses the reports to decide whether a change affects the findings.
-func Edited(was, is *manifest.Fleet, before, after *findings.Report) []findings.Edited {
-	then, now := byPlace(was), byPlace(is)
+func EditedRollouts(was, is *manifest.Set, before, after *findings.Report) []findings.EditedRollouts {
+	then, now := byNameAndFile(was), byNameAndFile(is)
 	all := maps.Clone(then)
 	maps.Copy(all, now)
 	worst := [2]map[string]string{outcomes(before), outcomes(after)}
-	var out []findings.Edited
+	var out []findings.EditedRollouts
 	for _, key := range slices.Sorted(maps.Keys(all)) {
 		fields := differences(was, is, then[key], now[key])
 		if len(fields) == 0 {
 			continue
 		}
 		matters := worst[0][key] != worst[1][key]
-		i := slices.IndexFunc(out, func(same findings.Edited) bool { return same.Matters == matters && slices.Equal(same.Fields, fields) })
+		i := slices.IndexFunc(out, func(same findings.EditedRollouts) bool {
+			return same.AffectsFindings == matters && slices.Equal(same.Fields, fields)
+		})
 		if i < 0 {
 			i = len(out)
-			out = append(out, findings.Edited{Fields: fields, Matters: matters})
+			out = append(out, findings.EditedRollouts{Fields: fields, AffectsFindings: matters})
 		}
 		out[i].Rollouts = append(out[i].Rollouts, rolloutOf(all[key]))
 	}
 	return out
 }
 
-func rolloutOf(o manifest.Object) findings.Rollout {
-	return findings.Rollout{Name: nameOf(o), Manifest: findings.Place{File: o.File, Line: o.Line}}
+func rolloutOf(o manifest.Object) findings.WorkloadRef {
+	return findings.WorkloadRef{Name: nameOf(o), Manifest: findings.Location{File: o.File, Line: o.Line}}
 }
 
 // byNameAndFile indexes the Rollouts by name and file.
-func byPlace(f *manifest.Fleet) map[string]manifest.Object {
+func byNameAndFile(f *manifest.Set) map[string]manifest.Object {
 	out := map[string]manifest.Object{}
-	for _, ro := range slices.Concat(f.Rollouts, f.Twins) {
+	for _, ro := range slices.Concat(f.Rollouts, f.DuplicateRollouts) {
 		out[nameOf(ro)+" "+ro.File] = ro
 	}
 	return out
@@ -70,55 +72,55 @@ func byPlace(f *manifest.Fleet) map[string]manifest.Object {
 // outcomes returns each Rollout's findings as comparable text.
 func outcomes(r *findings.Report) map[string]string {
 	out := map[string]string{}
-	for _, f := range slices.Concat(r.Findings, r.Accepted, r.Aside) {
-		out[f.Rollout+" "+f.Manifest.File] += fmt.Sprintln(f.Situation, f.Harms)
+	for _, f := range slices.Concat(r.Findings, r.Accepted, r.Advisories) {
+		out[f.Rollout+" "+f.Manifest.File] += fmt.Sprintln(f.Rule, f.Violations)
 	}
 	return out
 }
 
 // differences returns the changed fields of a Rollout, which may exist in only one revision.
-func differences(was, is *manifest.Fleet, then, now manifest.Object) []findings.Field {
+func differences(was, is *manifest.Set, then, now manifest.Object) []findings.FieldChange {
 	switch {
 	case then.Unstructured == nil:
-		return []findings.Field{{Path: "the Rollout", Is: "there"}}
+		return []findings.FieldChange{{Path: "the Rollout", New: "there"}}
 	case now.Unstructured == nil:
-		return []findings.Field{{Path: "the Rollout", Was: "there"}}
+		return []findings.FieldChange{{Path: "the Rollout", Old: "there"}}
 	}
-	out := differ(nil, then.Object, now.Object)
+	out := diffValues(nil, then.Object, now.Object)
 	if a, b := bounds(was, then), bounds(is, now); a != b {
-		out = append(out, findings.Field{Path: "its autoscaler's bounds", Was: a, Is: b})
+		out = append(out, findings.FieldChange{Path: "its autoscaler's bounds", Old: a, New: b})
 	}
 	return out
 }
 
-func bounds(f *manifest.Fleet, ro manifest.Object) string {
+func bounds(f *manifest.Set, ro manifest.Object) string {
 	if by := f.Scaler(ro); by != nil {
-		return fmt.Sprintf("%d to %d", by.Least, by.Most)
+		return fmt.Sprintf("%d to %d", by.Min, by.Max)
 	}
 	return ""
 }
 
 // diffValues compares maps field by field, and other values as a whole.
-func differ(path []string, was, is any) []findings.Field {
+func diffValues(path []string, was, is any) []findings.FieldChange {
 	then, both := was.(map[string]any)
 	now, mapping := is.(map[string]any)
 	if !both || !mapping {
 		if reflect.DeepEqual(was, is) {
 			return nil
 		}
-		return []findings.Field{{Path: yamlpos.Join(path), Was: written(was), Is: written(is)}}
+		return []findings.FieldChange{{Path: yamlpos.JoinPath(path), Old: formatValue(was), New: formatValue(is)}}
 	}
 	all := maps.Clone(then)
 	maps.Copy(all, now)
-	var out []findings.Field
+	var out []findings.FieldChange
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		out = append(out, differ(append(slices.Clone(path), name), then[name], now[name])...)
+		out = append(out, diffValues(append(slices.Clone(path), name), then[name], now[name])...)
 	}
 	return out
 }
 
 // formatValue returns a short form of v, or "" for nil.
-func written(v any) string {
+func formatValue(v any) string {
 	if v == nil {
 		return ""
 	}
@@ -130,8 +132,8 @@ func written(v any) string {
 	if _, list := v.([]any); list && json.Unmarshal(raw, &steps) == nil {
 		return steps.String()
 	}
-	const most = 60
-	return cmp.Or(text(v), string(raw[:min(most, len(raw))]))
+	const upper = 60
+	return cmp.Or(text(v), string(raw[:min(upper, len(raw))]))
 }
 
 func text(v any) string {

@@ -22,64 +22,64 @@ type Options struct {
 	// Version is the Argo Rollouts version.
 	Version string
 	// SearchTime is how long to search for harmful scripts, in addition to the fixed rules.
-	Deep time.Duration
+	SearchTime time.Duration
 	// Origin returns the source line that sets a field of an object, such as "spec.replicas".
 	Origin func(o manifest.Object, field string) render.Origin
 }
 
 // rolloutEntry is one Rollout to check.
-type member struct {
+type rolloutEntry struct {
 	manifest.Object
-	*specimen
+	*normalizedSpec
 	// minReplicas and maxReplicas are its HPA's bounds, or both equal spec.replicas.
-	least, most int
+	minReplicas, maxReplicas int
 	// problem explains why the Rollout cannot be checked. It is empty otherwise.
-	flaw string
+	problem string
 }
 
 // Run checks all workloads in the manifests.
-func Run(f *manifest.Fleet, o Options) *findings.Report {
-	all := slices.Concat(f.Rollouts, f.Twins)
-	members := make([]member, len(all))
-	each(len(all), func(i int) { members[i] = memberOf(f, all[i]) })
-	kins := group(members)
-	a := &asker{version: o.Version}
-	each(len(kins)*len(Situations), func(i int) {
-		k, at := kins[i/len(Situations)], i%len(Situations)
-		k.studies[at] = a.study(&Situations[at], k.specimen, k.sizes)
+func Run(f *manifest.Set, o Options) *findings.Report {
+	all := slices.Concat(f.Rollouts, f.DuplicateRollouts)
+	members := make([]rolloutEntry, len(all))
+	parallelFor(len(all), func(i int) { members[i] = readRollout(f, all[i]) })
+	groups := group(members)
+	a := &evaluator{version: o.Version}
+	parallelFor(len(groups)*len(RolloutRules), func(i int) {
+		k, at := groups[i/len(RolloutRules)], i%len(RolloutRules)
+		k.results[at] = a.evaluateSizes(&RolloutRules[at], k.normalizedSpec, k.sizes)
 	})
-	return report(f, o, a, kins)
+	return buildReport(f, o, a, groups)
 }
 
 // readRollout normalizes a Rollout and determines its replica range.
-func memberOf(f *manifest.Fleet, ro manifest.Object) member {
-	out := member{Object: ro, flaw: ro.Flaw}
-	if ro.Flaw != "" {
+func readRollout(f *manifest.Set, ro manifest.Object) rolloutEntry {
+	out := rolloutEntry{Object: ro, problem: ro.InvalidReason}
+	if ro.InvalidReason != "" {
 		return out
 	}
-	of, replicas, err := specimenOf(ro)
+	of, replicas, err := normalizeRollout(ro)
 	if err != nil {
-		out.flaw = err.Error()
+		out.problem = err.Error()
 		return out
 	}
-	out.specimen, out.least, out.most = of, replicas, replicas
-	if by := f.Scaler(ro); by != nil && by.Most > 0 {
-		out.least, out.most = max(by.Least, 1), by.Most
+	out.normalizedSpec, out.minReplicas, out.maxReplicas = of, replicas, replicas
+	if by := f.Scaler(ro); by != nil && by.Max > 0 {
+		out.minReplicas, out.maxReplicas = max(by.Min, 1), by.Max
 	}
 	return out
 }
 
 // specGroup holds the Rollouts that have the same normalized spec, or the same problem.
-type kin struct {
-	*specimen
-	members []member
+type specGroup struct {
+	*normalizedSpec
+	members []rolloutEntry
 	sizes   []int
-	studies []study
+	results []ruleResult
 }
 
 // validationProblem explains why the model rejects the group's spec, or returns "".
-func (k *kin) flaw() string {
-	if k.specimen == nil {
+func (k *specGroup) validationProblem() string {
+	if k.normalizedSpec == nil {
 		return ""
 	}
 	if _, err := k.read(); err != nil {
@@ -90,13 +90,13 @@ func (k *kin) flaw() string {
 
 // unsupportedReason explains why no rule could be evaluated for a replica count, or returns "" if
 // one could. In the first case, the absence of findings does not mean that the Rollout is safe.
-func (k *kin) unanswered(replicas int) string {
+func (k *specGroup) unsupportedReason(replicas int) string {
 	var why error
-	for _, s := range k.studies {
-		if s.asked[replicas] > 0 {
+	for _, s := range k.results {
+		if s.evaluated[replicas] > 0 {
 			return ""
 		}
-		why = cmp.Or(why, s.refused[replicas])
+		why = cmp.Or(why, s.unsupported[replicas])
 	}
 	if why == nil {
 		return ""
@@ -105,21 +105,21 @@ func (k *kin) unanswered(replicas int) string {
 }
 
 // group groups Rollouts by normalized spec.
-func group(members []member) []*kin {
-	var out []*kin
-	of := map[string]*kin{}
+func group(members []rolloutEntry) []*specGroup {
+	var out []*specGroup
+	of := map[string]*specGroup{}
 	for _, m := range members {
-		key := m.flaw
-		if m.specimen != nil {
-			key = m.specimen.key
+		key := m.problem
+		if m.normalizedSpec != nil {
+			key = m.normalizedSpec.key
 		}
 		k := of[key]
 		if k == nil {
-			k = &kin{specimen: m.specimen, studies: make([]study, len(Situations))}
+			k = &specGroup{normalizedSpec: m.normalizedSpec, results: make([]ruleResult, len(RolloutRules))}
 			of[key], out = k, append(out, k)
 		}
 		k.members = append(k.members, m)
-		for _, n := range []int{m.least, m.most} {
+		for _, n := range []int{m.minReplicas, m.maxReplicas} {
 			if n > 0 {
 				k.sizes = append(k.sizes, n)
 			}
@@ -133,7 +133,7 @@ func group(members []member) []*kin {
 }
 
 // parallelFor calls do for each index below n, using all CPUs.
-func each(n int, do func(i int)) {
+func parallelFor(n int, do func(i int)) {
 	var all errgroup.Group
 	all.SetLimit(runtime.GOMAXPROCS(0))
 	for i := range n {

@@ -54,7 +54,7 @@ func checkedAt(t testing.TB, version string, o render.Options, paths ...string) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	return check.Run(source.Fleet, check.Options{Version: version, Origin: source.Origin})
+	return check.Run(source.Objects, check.Options{Version: version, Origin: source.Origin})
 }
 
 const window = "rollbackWindow: {revisions: 3}"
@@ -62,7 +62,7 @@ const window = "rollbackWindow: {revisions: 3}"
 // TestKnownHazardsAreFound checks the findings and fixes of known unsafe Rollouts in each release.
 func TestKnownHazardsAreFound(t *testing.T) {
 	t.Parallel()
-	const rungs = "steps: [{setWeight: 10}, {pause: {}}, {setWeight: 50}, {pause: {}}, {setWeight: 80}, {pause: {}}]"
+	const canarySteps = "steps: [{setWeight: 10}, {pause: {}}, {setWeight: 50}, {pause: {}}, {setWeight: 80}, {pause: {}}]"
 	for name, c := range map[string]struct {
 		replicas     int
 		spec, canary string
@@ -78,7 +78,7 @@ func TestKnownHazardsAreFound(t *testing.T) {
 			"v1.9.2":  "size there are not as many pods as replicas, and so the Rollout is never Healthy (canary-sizes is 2): minPodsPerReplicaSet: make it 1, no more than replicas",
 			"v1.10.1": "",
 		}},
-		"a delay with dynamicStableScale": {10, "", "dynamicStableScale: true\nabortScaleDownDelaySeconds: 30\n" + rungs, map[string]string{
+		"a delay with dynamicStableScale": {10, "", "dynamicStableScale: true\nabortScaleDownDelaySeconds: 30\n" + canarySteps, map[string]string{
 			"v1.8.3": "superseded overload 8, limit 1.5: dynamicStableScale: delete it",
 			"v1.9.2": "abort the aborted version keeps a part of the traffic (weights is 50): abortScaleDownDelaySeconds: delete it",
 		}},
@@ -94,7 +94,7 @@ func TestKnownHazardsAreFound(t *testing.T) {
 				var got []string
 				for _, f := range r.Findings {
 					field := f.Edit.Field[strings.LastIndexByte(f.Edit.Field, '.')+1:]
-					got = append(got, fmt.Sprintf("%s %s: %s: %s", f.Situation, f.Harms[0], field, f.Edit.Do))
+					got = append(got, fmt.Sprintf("%s %s: %s: %s", f.Rule, f.Violations[0], field, f.Edit.Instruction))
 				}
 				if want == "" && len(got) > 0 || want != "" && !slices.Contains(got, want) {
 					t.Errorf("%s: %q, want %q", version, got, want)
@@ -105,7 +105,7 @@ func TestKnownHazardsAreFound(t *testing.T) {
 }
 
 // A Rollout that no rule supports has no violations, but it must not pass.
-func TestARolloutThatNothingCanBeAskedOfIsNotChecked(t *testing.T) {
+func TestUnsupportedRolloutIsReportedUnchecked(t *testing.T) {
 	t.Parallel()
 	for steps, want := range map[string]string{
 		"[{setWeight: 5}, {setweight: 100}]":            "steps[1] has none of setWeight",
@@ -113,7 +113,7 @@ func TestARolloutThatNothingCanBeAskedOfIsNotChecked(t *testing.T) {
 		"[{pause: {duration: soon}}, {setWeight: 100}]": "soon",
 	} {
 		r := checked(t, "v1.8.2", manifest("web", 20, window, "steps: "+steps))
-		if len(r.Findings) != 1 || r.Findings[0].Situation != findings.Unchecked || !strings.Contains(r.Findings[0].Harms[0].End, want) {
+		if len(r.Findings) != 1 || r.Findings[0].Rule != findings.Unchecked || !strings.Contains(r.Findings[0].Violations[0].BadOutcome, want) {
 			t.Errorf("%s: %+v, want it unchecked for %q", steps, r.Findings, want)
 		}
 	}
@@ -148,15 +148,15 @@ func TestSaneRolloutsAreSafe(t *testing.T) {
 }
 
 // TestExampleChart checks the chart in manifests/fleet, which docs/check.md shows.
-func TestTheExampleOfAFleet(t *testing.T) {
+func TestExampleChart(t *testing.T) {
 	t.Parallel()
 	r := checkedAt(t, "v1.8.2", render.Options{Dir: "../../../manifests/fleet", Values: []string{"services/*/values.yaml"}}, "base")
 	for format, write := range map[string]func(*strings.Builder) error{
-		"txt":    func(b *strings.Builder) error { return report.Check(b, r, report.TextOptions{}) },
+		"txt":    func(b *strings.Builder) error { return report.CheckText(b, r, report.TextOptions{}) },
 		"md":     func(b *strings.Builder) error { return report.CheckMarkdown(b, r) },
 		"xml":    func(b *strings.Builder) error { return report.CheckJUnit(b, r) },
 		"sarif":  func(b *strings.Builder) error { return report.SARIF(b, r) },
-		"github": func(b *strings.Builder) error { return report.Annotations(b, r) },
+		"github": func(b *strings.Builder) error { return report.GitHubAnnotations(b, r) },
 	} {
 		var b strings.Builder
 		if err := write(&b); err != nil {
@@ -166,14 +166,14 @@ func TestTheExampleOfAFleet(t *testing.T) {
 	}
 	// Each finding must point at the line to edit.
 	for _, f := range r.Findings {
-		text, err := os.ReadFile(filepath.Join("../../../manifests/fleet", f.Decided.File))
+		text, err := os.ReadFile(filepath.Join("../../../manifests/fleet", f.FixLocation.File))
 		if err != nil {
 			t.Fatal(err)
 		}
-		line := strings.Split(string(text), "\n")[f.Decided.Line-1]
+		line := strings.Split(string(text), "\n")[f.FixLocation.Line-1]
 		field := f.Edit.Field[strings.LastIndexByte(f.Edit.Field, '.')+1:]
 		if !strings.Contains(line, map[string]string{"steps": "setWeight: 100"}[field]) || field != "steps" && !strings.Contains(line, field) {
-			t.Errorf("%s of %s is said to be decided by %s: %s", f.Edit.At, f.Rollout, f.Decided, line)
+			t.Errorf("%s of %s is said to be decided by %s: %s", f.Edit.At, f.Rollout, f.FixLocation, line)
 		}
 	}
 }

@@ -13,18 +13,18 @@ import (
 )
 
 // candidateFix is an edit together with the spec that results from it.
-type edited struct {
+type candidateFix struct {
 	findings.Edit
-	*specimen
+	*normalizedSpec
 }
 
 // candidateFixes returns edits that may fix a Rollout, smallest first: disabling a feature,
 // deleting weights, lowering weights, and deleting rollbackWindow. lower is the Rollout's minimum
 // replica count.
-func edits(of *specimen, least int) []edited {
-	var out []edited
+func candidateFixes(of *normalizedSpec, lower int) []candidateFix {
+	var out []candidateFix
 	if c := of.spec.Strategy.Canary; c != nil {
-		out = append(features(of, *c, least), weights(of, c.Steps)...)
+		out = append(featureFixes(of, *c, lower), weightFixes(of, c.Steps)...)
 	}
 	if w := of.spec.RollbackWindow; w != nil {
 		out = append(out, of.with("spec.rollbackWindow", fmt.Sprintf("%d revisions", w.Revisions), "delete it: a rollback then goes the way of any update",
@@ -34,23 +34,23 @@ func edits(of *specimen, least int) []edited {
 }
 
 // with returns the fix that applies change to a copy of the spec. now is the field's current value.
-func (of *specimen) with(field string, now any, do string, change func(*v1alpha1.RolloutSpec)) edited {
+func (of *normalizedSpec) with(field string, now any, do string, change func(*v1alpha1.RolloutSpec)) candidateFix {
 	spec := of.spec.DeepCopy()
 	change(spec)
-	return edited{findings.Edit{Field: field, At: field, Now: fmt.Sprint(now), Do: do}, newSpecimen(*spec)}
+	return candidateFix{findings.Edit{Field: field, At: field, Current: fmt.Sprint(now), Instruction: do}, newNormalizedSpec(*spec)}
 }
 
 // and combines e with a second fix that was applied on top of it.
-func (e edited) and(second edited) edited {
-	e.Do += fmt.Sprintf(", and of %s %s: %s", second.Field, second.Now, second.Do)
-	return edited{e.Edit, second.specimen}
+func (e candidateFix) and(second candidateFix) candidateFix {
+	e.Instruction += fmt.Sprintf(", and of %s %s: %s", second.Field, second.Current, second.Instruction)
+	return candidateFix{e.Edit, second.normalizedSpec}
 }
 
 const strategy = "spec.strategy.canary."
 
 // featureFixes returns the fixes that disable or reduce an optional canary feature.
-func features(of *specimen, c v1alpha1.CanaryStrategy, least int) []edited {
-	var out []edited
+func featureFixes(of *normalizedSpec, c v1alpha1.CanaryStrategy, lower int) []candidateFix {
+	var out []candidateFix
 	add := func(field string, now any, do string, change func(*v1alpha1.CanaryStrategy)) {
 		out = append(out, of.with(strategy+field, now, do, func(spec *v1alpha1.RolloutSpec) { change(spec.Strategy.Canary) }))
 	}
@@ -63,19 +63,19 @@ func features(of *specimen, c v1alpha1.CanaryStrategy, least int) []edited {
 	if c.DynamicStableScale {
 		add("dynamicStableScale", true, "delete it", func(c *v1alpha1.CanaryStrategy) { c.DynamicStableScale = false })
 	}
-	if n := c.MinPodsPerReplicaSet; n != nil && int(*n) > least {
-		add("minPodsPerReplicaSet", *n, fmt.Sprintf("make it %d, no more than replicas", least),
-			func(c *v1alpha1.CanaryStrategy) { c.MinPodsPerReplicaSet = new(int32(least)) })
+	if n := c.MinPodsPerReplicaSet; n != nil && int(*n) > lower {
+		add("minPodsPerReplicaSet", *n, fmt.Sprintf("make it %d, no more than replicas", lower),
+			func(c *v1alpha1.CanaryStrategy) { c.MinPodsPerReplicaSet = new(int32(lower)) })
 	}
 	return out
 }
 
 // commonWeights are the weights that users typically write.
-var round = []int32{75, 50, 25, 20, 10, 5, 2, 1}
+var commonWeights = []int32{75, 50, 25, 20, 10, 5, 2, 1}
 
 // weightFixes returns fixes that delete the last one, two or more setWeight steps, followed by
 // fixes that lower the first weight and delete all others.
-func weights(of *specimen, steps []v1alpha1.CanaryStep) []edited {
+func weightFixes(of *normalizedSpec, steps []v1alpha1.CanaryStep) []candidateFix {
 	var at []int
 	for i, step := range steps {
 		if step.SetWeight != nil {
@@ -85,9 +85,9 @@ func weights(of *specimen, steps []v1alpha1.CanaryStep) []edited {
 	if len(at) == 0 {
 		return nil
 	}
-	var out []edited
+	var out []candidateFix
 	add := func(do string, change func(*v1alpha1.CanaryStrategy)) {
-		e := of.with(strategy+"steps", short(steps), do, func(spec *v1alpha1.RolloutSpec) { change(spec.Strategy.Canary) })
+		e := of.with(strategy+"steps", formatSteps(steps), do, func(spec *v1alpha1.RolloutSpec) { change(spec.Strategy.Canary) })
 		e.At += fmt.Sprintf("[%d]", at[len(at)-1])
 		out = append(out, e)
 	}
@@ -96,7 +96,7 @@ func weights(of *specimen, steps []v1alpha1.CanaryStep) []edited {
 		last := at[len(at)-n:]
 		add("delete "+weightsAt(steps, last), func(c *v1alpha1.CanaryStrategy) { c.Steps = without(c.Steps, last) })
 	}
-	for _, w := range round {
+	for _, w := range commonWeights {
 		do := fmt.Sprintf("make the first setWeight %d", w)
 		if len(at) > 1 {
 			do += " and delete " + weightsAt(steps, at[1:])
@@ -136,7 +136,7 @@ func weightsAt(steps []v1alpha1.CanaryStep, numbers []int) string {
 }
 
 // formatSteps formats steps in their short form: [5, pause 10s, 100].
-func short(steps []v1alpha1.CanaryStep) string {
+func formatSteps(steps []v1alpha1.CanaryStep) string {
 	raw, err := json.Marshal(steps)
 	if err != nil {
 		panic(err) // the value was decoded from JSON

@@ -20,26 +20,26 @@ import (
 
 // evaluation is the result of one rule for one spec and replica count. unsupported is set if the
 // rule's scenario rejects the input.
-type answer struct {
-	harms   []findings.Harm
-	refused error
+type evaluation struct {
+	violations  []findings.Violation
+	unsupported error
 	// replicas is the evaluated replica count, capped at the scenario's maximum.
 	replicas int
 }
 
 // worse reports whether a has a violation that is absent from than or milder there.
-func (a answer) worse(than answer) bool {
-	return slices.ContainsFunc(a.harms, func(h findings.Harm) bool {
-		return !slices.ContainsFunc(than.harms, func(other findings.Harm) bool {
-			return other.Guard == h.Guard && other.End == h.End && other.Worst >= h.Worst
+func (a evaluation) worse(than evaluation) bool {
+	return slices.ContainsFunc(a.violations, func(h findings.Violation) bool {
+		return !slices.ContainsFunc(than.violations, func(other findings.Violation) bool {
+			return other.Guard == h.Guard && other.BadOutcome == h.BadOutcome && other.Worst >= h.Worst
 		})
 	})
 }
 
 // evaluator evaluates rules against the model of one Argo Rollouts version and caches the results.
-type asker struct {
-	version            string
-	questions, answers sync.Map
+type evaluator struct {
+	version          string
+	queries, results sync.Map
 }
 
 // once returns the cached result for key, calling do at most once even under concurrency.
@@ -48,89 +48,89 @@ func once[T any](m *sync.Map, key string, do func() T) T {
 	return first.(func() T)()
 }
 
-func (a *asker) ask(s *Situation, of *specimen, replicas int) answer {
-	return once(&a.answers, fmt.Sprintf("%s %d %s", s.ID, replicas, of.key), func() answer { return a.question(s, of).answer(a.version, replicas) })
+func (a *evaluator) evaluate(s *Rule, of *normalizedSpec, replicas int) evaluation {
+	return once(&a.results, fmt.Sprintf("%s %d %s", s.ID, replicas, of.key), func() evaluation { return a.queryFor(s, of).evaluate(a.version, replicas) })
 }
 
 // errNotApplicable means that the Rollout does not use the feature that the rule tests.
-var errNotThere = errors.New("the Rollout has nothing that this is about")
+var errNotApplicable = errors.New("the Rollout has nothing that this is about")
 
 // query is a rule bound to a spec, for any replica count.
-type question struct {
-	*Situation
+type query struct {
+	*Rule
 	scenario scenario.Scenario
 	params   any
 	// sets are the rule's parameters as NAME=VALUE. Those that depend on the replica count are not
 	// yet applied to params.
 	sets []string
 	// maxReplicas is the highest replica count that the scenario supports.
-	most int
-	err  error
+	maxReplicas int
+	err         error
 }
 
 // queryFor builds a query. The spec supplies the parameters that the rule does not set.
-func (a *asker) question(s *Situation, of *specimen) question {
-	return once(&a.questions, s.ID+" "+of.key, func() question {
-		out := question{Situation: s}
-		out.err = out.read(of)
+func (a *evaluator) queryFor(s *Rule, of *normalizedSpec) query {
+	return once(&a.queries, s.ID+" "+of.key, func() query {
+		out := query{Rule: s}
+		out.err = out.init(of)
 		return out
 	})
 }
 
-func (q *question) read(of *specimen) (err error) {
+func (q *query) init(of *normalizedSpec) (err error) {
 	if q.scenario, err = scenarios.Get(q.Scenario); err != nil {
 		return err
 	}
 	read, err := of.read()
 	if err != nil {
-		return fmt.Errorf("%w: %w", errNotThere, err)
+		return fmt.Errorf("%w: %w", errNotApplicable, err)
 	}
 	q.params = q.scenario.Defaults()
-	for _, p := range scenario.Describe(q.params) {
+	for _, p := range scenario.DescribeParams(q.params) {
 		if p.Name == "replicas" {
-			if _, err := fmt.Sscanf(p.Bounds, "%d to %d", new(int), &q.most); err != nil {
+			if _, err := fmt.Sscanf(p.Bounds, "%d to %d", new(int), &q.maxReplicas); err != nil {
 				return fmt.Errorf("replicas of %s: %w", q.Scenario, err)
 			}
 		}
 	}
 	given := []string{"replicas"}
 	for _, set := range q.Set {
-		set = of.moves().Replace(set)
+		set = of.movesReplacer().Replace(set)
 		name, _, _ := strings.Cut(set, "=")
-		if q.Behind != "" && read.Sets(name) || strings.Contains(set, onTheWay) {
-			return errNotThere
+		if q.Precondition != "" && read.SetsParam(name) || strings.Contains(set, midUpdatePlaceholder) {
+			return errNotApplicable
 		}
 		q.sets, given = append(q.sets, set), append(given, name)
 		if !strings.Contains(set, "{") {
-			if q.params, err = with(q.params, set); err != nil {
+			if q.params, err = withParam(q.params, set); err != nil {
 				return err
 			}
 		}
 	}
 	err = read.Fill(q.params, func(param string) bool { return slices.Contains(given, param) })
-	if errors.As(err, new(rolloutspec.OtherStrategy)) {
-		return errNotThere
+	if errors.As(err, new(rolloutspec.StrategyMismatchError)) {
+		return errNotApplicable
 	}
 	return err
 }
 
 // paramsFor returns the scenario's parameters and the rule's settings for a replica count.
-func (q question) sized(replicas int) (params any, sets []string, err error) {
+func (q query) paramsFor(replicas int) (params any, sets []string, err error) {
 	if q.err != nil {
 		return nil, nil, q.err
 	}
-	params, err = scenario.With(q.params, "replicas", strconv.AppendInt(nil, int64(replicas), 10))
+	params, err = scenario.WithParam(q.params, "replicas", strconv.AppendInt(nil, int64(replicas), 10))
 	for _, set := range q.sets {
-		whole := size(replicas).Replace(set)
+		whole := sizeReplacer(replicas).Replace(set)
 		if sets = append(sets, whole); err == nil && whole != set {
-			params, err = with(params, whole)
+			params, err = withParam(params, whole)
 		}
 	}
 	return params, sets, err
 }
 
 // withParam returns params with one NAME=VALUE setting applied.
-func with(params any, set string) (any, error) {
+func withParam(params any, set string) (any, error) {
 	name, value, _ := strings.Cut(set, "=")
 	doc, err := strictyaml.ParseValue(set, name, value)
 	if err != nil {
@@ -140,47 +140,47 @@ func with(params any, set string) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return scenario.With(params, name, raw)
+	return scenario.WithParam(params, name, raw)
 }
 
 // evaluate runs the scenario's prediction for a replica count.
-func (q question) answer(version string, replicas int) answer {
-	replicas = min(replicas, q.most)
-	params, _, err := q.sized(replicas)
+func (q query) evaluate(version string, replicas int) evaluation {
+	replicas = min(replicas, q.maxReplicas)
+	params, _, err := q.paramsFor(replicas)
 	if err != nil {
-		return answer{refused: err}
+		return evaluation{unsupported: err}
 	}
-	p, err := scenario.Ask(q.scenario, input(params, version))
+	p, err := scenario.Evaluate(q.scenario, input(params, version))
 	if err != nil {
-		return answer{refused: err}
+		return evaluation{unsupported: err}
 	}
-	return answer{harms: q.harms(p, replicas), replicas: replicas}
+	return evaluation{violations: q.violations(p, replicas), replicas: replicas}
 }
 
 // kubernetesVersion is the release whose model is used for Deployments and StatefulSets.
-var kubernetes = toolchain.ByName(scenario.Kubernetes).Default
+var kubernetesVersion = toolchain.ByName(scenario.Kubernetes).Default
 
 // input returns the scenario input for a version of Argo Rollouts.
 func input(params any, version string) scenario.Input {
-	return scenario.Input{Params: params, Versions: map[string]string{scenario.ArgoRollouts: version, scenario.Kubernetes: kubernetes}, On: cluster.Offered(cluster.Embedded)}
+	return scenario.Input{Params: params, Versions: map[string]string{scenario.ArgoRollouts: version, scenario.Kubernetes: kubernetesVersion}, Capabilities: cluster.CapabilitiesOf(cluster.Embedded)}
 }
 
 // violations returns the guards and final values that a prediction violates.
-func (s *Situation) harms(p judge.Prediction, replicas int) []findings.Harm {
-	var out []findings.Harm
+func (s *Rule) violations(p judge.Prediction, replicas int) []findings.Violation {
+	var out []findings.Violation
 	for _, g := range p.Guards {
-		if g.Expected != nil && *g.Expected > g.Limit && (slices.Contains(guards, g.ID) || slices.Contains(s.Guards, g.ID)) {
-			out = append(out, findings.Harm{Guard: g.ID, Worst: *g.Expected, Limit: g.Limit})
+		if g.Expected != nil && *g.Expected > g.Limit && (slices.Contains(defaultGuards, g.ID) || slices.Contains(s.Guards, g.ID)) {
+			out = append(out, findings.Violation{Guard: g.ID, Worst: *g.Expected, Limit: g.Limit})
 		}
 	}
-	for _, end := range s.Ends {
+	for _, end := range s.FinalValues {
 		i := slices.IndexFunc(p.Claims, func(c judge.Claim) bool { return c.ID == end.Claim })
 		if i < 0 {
 			continue
 		}
 		values := strings.Split(p.Claims[i].Check.Predicted(), " → ")
-		if last := values[len(values)-1]; last != size(replicas).Replace(end.Value) {
-			out = append(out, findings.Harm{End: end.Else, Claim: fmt.Sprintf("%s is %s", end.Claim, last)})
+		if last := values[len(values)-1]; last != sizeReplacer(replicas).Replace(end.Value) {
+			out = append(out, findings.Violation{BadOutcome: end.FailureText, Claim: fmt.Sprintf("%s is %s", end.Claim, last)})
 		}
 	}
 	return out

@@ -23,7 +23,7 @@ import (
 )
 
 // uncoveredScenarios lists the Rollout scenarios that no rule uses, with the reason.
-var elsewhere = map[string]string{
+var uncoveredScenarios = map[string]string{
 	"rollback-window-abort": "an abort inside the window is undone: it ends as the rollback does",
 	"canary-abort":          "abort asks it of any steps",
 	"canary-promote":        "promote-full asks it of any steps; a promotion too many harms every canary",
@@ -35,18 +35,18 @@ var elsewhere = map[string]string{
 }
 
 // Every Rollout scenario must be used by a rule or be listed in uncoveredScenarios.
-func TestEveryScenarioAboutARolloutIsAsked(t *testing.T) {
+func TestEveryRolloutScenarioHasARule(t *testing.T) {
 	t.Parallel()
 	for _, s := range scenarios.All() {
-		asked := slices.ContainsFunc(Situations, func(one Situation) bool { return one.Scenario == s.Name() })
-		if _, about := s.Defaults().(rolloutspec.Holder); about && asked == (elsewhere[s.Name()] != "") {
-			t.Errorf("%s: asked %t, reason not to: %q", s.Name(), asked, elsewhere[s.Name()])
+		hasRule := slices.ContainsFunc(RolloutRules, func(one Rule) bool { return one.Scenario == s.Name() })
+		if _, about := s.Defaults().(rolloutspec.ManifestHolder); about && hasRule == (uncoveredScenarios[s.Name()] != "") {
+			t.Errorf("%s: asked %t, reason not to: %q", s.Name(), hasRule, uncoveredScenarios[s.Name()])
 		}
 	}
 }
 
 // specs generates both typical and unusual Rollout specs.
-func specs(t *rapid.T) *specimen {
+func specs(t *rapid.T) *normalizedSpec {
 	step := rapid.Custom(func(t *rapid.T) v1alpha1.CanaryStep {
 		if rapid.Bool().Draw(t, "pause") {
 			pause := &v1alpha1.RolloutPause{}
@@ -72,24 +72,24 @@ func specs(t *rapid.T) *specimen {
 	if rapid.Bool().Draw(t, "window") {
 		spec.RollbackWindow = &v1alpha1.RollbackWindowSpec{Revisions: 2}
 	}
-	return newSpecimen(bare(spec))
+	return newNormalizedSpec(normalize(spec))
 }
 
 // Scenarios that are evaluated thousands of times have a fast path. It must agree with Check and
 // Predict.
-func TestQuickAnswersAreThoseOfCheckAndPredict(t *testing.T) {
+func TestFastPathMatchesCheckAndPredict(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		of, replicas := specs(t), rapid.IntRange(1, 12).Draw(t, "replicas")
 		version := rapid.SampledFrom([]string{"v1.7.2", "v1.8.2", "v1.8.3", "v1.9.2", "v1.10.1"}).Draw(t, "version")
-		for i := range Situations {
-			q := (&asker{version: version}).question(&Situations[i], of)
-			params, _, err := q.sized(replicas)
+		for i := range RolloutRules {
+			q := (&evaluator{version: version}).queryFor(&RolloutRules[i], of)
+			params, _, err := q.paramsFor(replicas)
 			if err != nil {
 				continue
 			}
-			in := scenario.Input{Params: params, Versions: map[string]string{scenario.ArgoRollouts: version}, On: cluster.Offered(cluster.Embedded)}
-			quick, quickErr := scenario.Ask(q.scenario, in)
+			in := scenario.Input{Params: params, Versions: map[string]string{scenario.ArgoRollouts: version}, Capabilities: cluster.CapabilitiesOf(cluster.Embedded)}
+			quick, quickErr := scenario.Evaluate(q.scenario, in)
 			slowErr := scenario.CheckBounds(params)
 			if slowErr == nil {
 				slowErr = q.scenario.Check(params, in.Versions)
@@ -111,11 +111,11 @@ func TestQuickAnswersAreThoseOfCheckAndPredict(t *testing.T) {
 				return out
 			}
 			for _, g := range slow.Guards {
-				if at := slices.IndexFunc(quick.Guards, func(o judge.Guard) bool { return o.ID == g.ID }); slices.Contains(guards, g.ID) && !reflect.DeepEqual(quick.Guards[at].Expected, g.Expected) {
+				if at := slices.IndexFunc(quick.Guards, func(o judge.Guard) bool { return o.ID == g.ID }); slices.Contains(defaultGuards, g.ID) && !reflect.DeepEqual(quick.Guards[at].Expected, g.Expected) {
 					t.Fatalf("%s: guard %s differs", q.ID, g.ID)
 				}
 			}
-			for _, end := range q.Ends {
+			for _, end := range q.FinalValues {
 				if i := slices.IndexFunc(claims(slow), func(c string) bool { return len(c) > len(end.Claim) && c[:len(end.Claim)+1] == end.Claim+" " }); i >= 0 && !slices.Contains(claims(quick), claims(slow)[i]) {
 					t.Fatalf("%s: %s is not in %q", q.ID, claims(slow)[i], claims(quick))
 				}
@@ -126,7 +126,7 @@ func TestQuickAnswersAreThoseOfCheckAndPredict(t *testing.T) {
 
 // A printed reproduction command must parse and must predict the same violations, even if the
 // Rollout has no manifest file of its own.
-func TestProofsAskTheSame(t *testing.T) {
+func TestReproduceCommandsPredictSameViolations(t *testing.T) {
 	t.Parallel()
 	const file = "../../../manifests/examples/checkout.yaml"
 	for _, rendering := range []string{"", "with values"} {
@@ -136,16 +136,16 @@ func TestProofsAskTheSame(t *testing.T) {
 		}
 		ro := f.Rollouts[0]
 		ro.File, ro.Rendering = file, rendering
-		m := memberOf(f, ro)
-		a := &asker{version: "v1.9.2"}
+		m := readRollout(f, ro)
+		a := &evaluator{version: "v1.9.2"}
 		proven := 0
-		for i := range Situations {
-			s := a.study(&Situations[i], m.specimen, []int{12})
-			if len(s.harms[12]) == 0 {
+		for i := range RolloutRules {
+			s := a.evaluateSizes(&RolloutRules[i], m.normalizedSpec, []int{12})
+			if len(s.violations[12]) == 0 {
 				continue
 			}
 			proven++
-			args := a.proof(s.situation, m, 12)
+			args := a.reproduceArgs(s.rule, m, 12)
 			o := plan.Overrides{}
 			for j := 2; j < len(args); j += 2 {
 				switch args[j] {
@@ -165,9 +165,9 @@ func TestProofsAskTheSame(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got, err := scene.Predict(scenario.Input{Params: params, Versions: plan.ModelVersions(p.Cells[0].Versions), On: cluster.Offered(cluster.Embedded)})
-			if harms := s.situation.harms(got, 12); err != nil || !reflect.DeepEqual(harms, s.harms[12]) {
-				t.Errorf("%q predicts %v, error %v; want %v", args, harms, err, s.harms[12])
+			got, err := scene.Predict(scenario.Input{Params: params, Versions: plan.ModelVersions(p.Cells[0].Versions), Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
+			if harms := s.rule.violations(got, 12); err != nil || !reflect.DeepEqual(harms, s.violations[12]) {
+				t.Errorf("%q predicts %v, error %v; want %v", args, harms, err, s.violations[12])
 			}
 		}
 		if proven == 0 {
@@ -177,15 +177,15 @@ func TestProofsAskTheSame(t *testing.T) {
 }
 
 // docs/check.md must list every rule with the wording of RolloutRules.
-func TestThePageHasAllSituations(t *testing.T) {
+func TestDocsListAllRules(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../../docs/check.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var rows strings.Builder
-	for _, s := range Situations {
-		if s.Behind == "" {
+	for _, s := range RolloutRules {
+		if s.Precondition == "" {
 			fmt.Fprintf(&rows, "| `%s` | %s |\n", s.ID, s.When)
 		}
 	}

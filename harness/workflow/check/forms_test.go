@@ -17,7 +17,7 @@ import (
 )
 
 // A file must give the same findings as a clean one, whichever editor or tool saved it.
-func TestFilesAsPeopleSaveThemGiveTheSameFindings(t *testing.T) {
+func TestFileFormatsGiveSameFindings(t *testing.T) {
 	t.Parallel()
 	one := manifest("pay", 20, window, "steps: [{setWeight: 5}, {pause: {duration: 10s}}, {setWeight: 100}]")
 	two := manifest("shop", 8, window, "steps:\n- setWeight: 100")
@@ -34,7 +34,7 @@ func TestFilesAsPeopleSaveThemGiveTheSameFindings(t *testing.T) {
 	for _, u := range units {
 		wide = append(wide, byte(u), byte(u>>8))
 	}
-	want := told(checked(t, "v1.8.2", clean))
+	want := findingTexts(checked(t, "v1.8.2", clean))
 	if len(want) != 2 {
 		t.Fatalf("%q", want)
 	}
@@ -58,7 +58,7 @@ func TestFilesAsPeopleSaveThemGiveTheSameFindings(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if got := told(checkedAt(t, "v1.8.2", render.Options{Dir: dir}, ".")); strings.Join(got, "\n") != strings.Join(want, "\n") {
+			if got := findingTexts(checkedAt(t, "v1.8.2", render.Options{Dir: dir}, ".")); strings.Join(got, "\n") != strings.Join(want, "\n") {
 				t.Errorf("got %q, want %q", got, want)
 			}
 		})
@@ -66,17 +66,17 @@ func TestFilesAsPeopleSaveThemGiveTheSameFindings(t *testing.T) {
 }
 
 // findingTexts returns the findings as text, without their locations.
-func told(r *findings.Report) []string {
+func findingTexts(r *findings.Report) []string {
 	var out []string
 	for _, f := range r.Findings {
 		edit, _ := json.Marshal(f.Edit)
-		out = append(out, fmt.Sprintln(f.Situation, f.Rollout, f.Harms, f.Replicas, string(edit)))
+		out = append(out, fmt.Sprintln(f.Rule, f.Rollout, f.Violations, f.Replicas, string(edit)))
 	}
 	return out
 }
 
 // Input that cannot be checked may hide a violation, so it must be a finding.
-func TestWhatCannotBeCheckedIsAFinding(t *testing.T) {
+func TestUncheckableInputIsAFinding(t *testing.T) {
 	t.Parallel()
 	good := manifest("good", 3, "", "steps: []")
 	for text, want := range map[string]string{
@@ -86,7 +86,7 @@ func TestWhatCannotBeCheckedIsAFinding(t *testing.T) {
 		"apiVersion: argoproj.io/v1alpha1\nkind: Rollout\nmetadata: {name: patch}\nspec: {replicas: 300}\n": "render it first",
 	} {
 		r := checked(t, "v1.8.2", good+text)
-		if len(r.Findings) != 1 || r.Findings[0].Situation != findings.Unchecked || !strings.Contains(r.Findings[0].Harms[0].End, want) {
+		if len(r.Findings) != 1 || r.Findings[0].Rule != findings.Unchecked || !strings.Contains(r.Findings[0].Violations[0].BadOutcome, want) {
 			t.Errorf("%s\n%+v, want %s", text, r.Findings, want)
 		}
 	}

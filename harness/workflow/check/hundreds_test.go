@@ -35,7 +35,7 @@ func TestThreeHundredServicesByCause(t *testing.T) {
 	}
 	var text strings.Builder
 	r := checkedAt(t, "v1.8.2", render.Options{Dir: dir, Values: []string{"{release}.yaml"}}, "base")
-	if err := errors.Join(err, report.Check(&text, r, report.TextOptions{})); err != nil {
+	if err := errors.Join(err, report.CheckText(&text, r, report.TextOptions{})); err != nil {
 		t.Fatal(err)
 	}
 	golden.Check(t, "hundreds.txt", []byte(text.String()))

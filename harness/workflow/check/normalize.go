@@ -18,15 +18,15 @@ import (
 
 // normalizedSpec is a Rollout spec without names, pod template and analyses, which affect no rule.
 // Rollouts with equal normalized specs are evaluated once.
-type specimen struct {
+type normalizedSpec struct {
 	spec v1alpha1.RolloutSpec
 	key  string
-	read func() (*rolloutspec.Reading, error)
+	read func() (*rolloutspec.ParsedRollout, error)
 }
 
 // normalizeRollout returns a Rollout's normalized spec and replica count. It fails if the object
 // does not match the Rollout API type.
-func specimenOf(ro manifest.Object) (of *specimen, replicas int, err error) {
+func normalizeRollout(ro manifest.Object) (of *normalizedSpec, replicas int, err error) {
 	var typed v1alpha1.Rollout
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(ro.Object, &typed); err != nil {
 		return nil, 0, err
@@ -35,37 +35,37 @@ func specimenOf(ro manifest.Object) (of *specimen, replicas int, err error) {
 	if n := typed.Spec.Replicas; n != nil {
 		replicas = int(*n)
 	}
-	spec := bare(typed.Spec)
+	spec := normalize(typed.Spec)
 	if c := typed.Spec.Strategy.Canary; c != nil && c.TrafficRouting != nil {
-		spec.Strategy.Canary.TrafficRouting = bareRouting(*c.TrafficRouting, len(manifest.Routers(ro)))
+		spec.Strategy.Canary.TrafficRouting = normalizeRouting(*c.TrafficRouting, len(manifest.Routers(ro)))
 	}
-	return newSpecimen(spec), replicas, nil
+	return newNormalizedSpec(spec), replicas, nil
 }
 
-func newSpecimen(spec v1alpha1.RolloutSpec) *specimen {
+func newNormalizedSpec(spec v1alpha1.RolloutSpec) *normalizedSpec {
 	key, err := json.Marshal(spec)
 	if err != nil {
 		panic(err) // the value was decoded from JSON
 	}
-	return &specimen{spec: spec, key: string(key), read: sync.OnceValues(func() (*rolloutspec.Reading, error) { return reading(spec) })}
+	return &normalizedSpec{spec: spec, key: string(key), read: sync.OnceValues(func() (*rolloutspec.ParsedRollout, error) { return parseSpec(spec) })}
 }
 
 // parseSpec converts a normalized spec to the form that scenarios read.
-func reading(spec v1alpha1.RolloutSpec) (*rolloutspec.Reading, error) {
+func parseSpec(spec v1alpha1.RolloutSpec) (*rolloutspec.ParsedRollout, error) {
 	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&v1alpha1.Rollout{
 		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.SchemeGroupVersion.String(), Kind: "Rollout"}, ObjectMeta: metav1.ObjectMeta{Name: anyName}, Spec: spec,
 	})
 	if err != nil {
 		return nil, err
 	}
-	return rolloutspec.Read(&manifest.Fleet{}, manifest.Object{Unstructured: &unstructured.Unstructured{Object: content}})
+	return rolloutspec.Read(&manifest.Set{}, manifest.Object{Unstructured: &unstructured.Unstructured{Object: content}})
 }
 
 // anyName replaces names in a normalized spec.
 const anyName = "any"
 
 // normalize removes the fields that no rule depends on.
-func bare(spec v1alpha1.RolloutSpec) v1alpha1.RolloutSpec {
+func normalize(spec v1alpha1.RolloutSpec) v1alpha1.RolloutSpec {
 	labels := map[string]string{"app": anyName}
 	out := v1alpha1.RolloutSpec{
 		Selector:                &metav1.LabelSelector{MatchLabels: labels},
@@ -75,11 +75,11 @@ func bare(spec v1alpha1.RolloutSpec) v1alpha1.RolloutSpec {
 		ProgressDeadlineAbort:   spec.ProgressDeadlineAbort,
 	}
 	if c := spec.Strategy.Canary; c != nil {
-		out.Strategy.Canary = bareCanary(*c)
+		out.Strategy.Canary = normalizeCanary(*c)
 	}
 	if b := spec.Strategy.BlueGreen; b != nil {
 		out.Strategy.BlueGreen = &v1alpha1.BlueGreenStrategy{
-			ActiveService: named(b.ActiveService, "active"), PreviewService: named(b.PreviewService, "preview"),
+			ActiveService: replaceName(b.ActiveService, "active"), PreviewService: replaceName(b.PreviewService, "preview"),
 			PreviewReplicaCount: b.PreviewReplicaCount, AutoPromotionEnabled: b.AutoPromotionEnabled, AutoPromotionSeconds: b.AutoPromotionSeconds,
 			ScaleDownDelaySeconds: b.ScaleDownDelaySeconds, AbortScaleDownDelaySeconds: b.AbortScaleDownDelaySeconds,
 		}
@@ -87,19 +87,19 @@ func bare(spec v1alpha1.RolloutSpec) v1alpha1.RolloutSpec {
 	return out
 }
 
-func bareCanary(c v1alpha1.CanaryStrategy) *v1alpha1.CanaryStrategy {
+func normalizeCanary(c v1alpha1.CanaryStrategy) *v1alpha1.CanaryStrategy {
 	out := c
-	out.CanaryService, out.StableService = named(c.CanaryService, "canary"), named(c.StableService, "stable")
+	out.CanaryService, out.StableService = replaceName(c.CanaryService, "canary"), replaceName(c.StableService, "stable")
 	out.Analysis, out.AntiAffinity, out.CanaryMetadata, out.StableMetadata, out.ScaleDownDelayRevisionLimit = nil, nil, nil, nil, nil
 	out.Steps = make([]v1alpha1.CanaryStep, len(c.Steps))
 	for i, step := range c.Steps {
-		out.Steps[i] = bareStep(step)
+		out.Steps[i] = normalizeStep(step)
 	}
 	return &out
 }
 
 // normalizeStep keeps only the type of a step that refers to another object.
-func bareStep(step v1alpha1.CanaryStep) v1alpha1.CanaryStep {
+func normalizeStep(step v1alpha1.CanaryStep) v1alpha1.CanaryStep {
 	switch {
 	case step.Analysis != nil:
 		step.Analysis = &v1alpha1.RolloutAnalysis{}
@@ -117,7 +117,7 @@ func bareStep(step v1alpha1.CanaryStep) v1alpha1.CanaryStep {
 
 // normalizeRouting replaces names. It also replaces a single router other than Istio with NGINX,
 // because the model treats all of them as plain weights.
-func bareRouting(t v1alpha1.RolloutTrafficRouting, routers int) *v1alpha1.RolloutTrafficRouting {
+func normalizeRouting(t v1alpha1.RolloutTrafficRouting, routers int) *v1alpha1.RolloutTrafficRouting {
 	t.ManagedRoutes = nil
 	if t.Istio == nil {
 		if known := !reflect.DeepEqual(t, v1alpha1.RolloutTrafficRouting{MaxTrafficWeight: t.MaxTrafficWeight}); known && routers == 1 {
@@ -141,7 +141,7 @@ func bareRouting(t v1alpha1.RolloutTrafficRouting, routers int) *v1alpha1.Rollou
 }
 
 // replaceName returns other, or "" if name is empty.
-func named(name, other string) string {
+func replaceName(name, other string) string {
 	if name == "" {
 		return ""
 	}

@@ -9,34 +9,34 @@ import (
 
 // Placeholders in Rule.Set and FinalValue.Value.
 const (
-	replicasOf = "{replicas}"   // the replica count
-	halfMore   = "{half more}"  // 1.5 times the replica count, up to maxScaleReplicas
-	toTheEnd   = "{to the end}" // the moves of a full update, with all promotions
-	onTheWay   = "{on the way}" // the moves up to the last weight below 100, if any
+	replicasPlaceholder   = "{replicas}"   // the replica count
+	scaledUpPlaceholder   = "{half more}"  // 1.5 times the replica count, up to maxScaleReplicas
+	fullUpdatePlaceholder = "{to the end}" // the moves of a full update, with all promotions
+	midUpdatePlaceholder  = "{on the way}" // the moves up to the last weight below 100, if any
 )
 
 // maxScaleReplicas is the limit of the rollout scenario's scale move.
-const mostScaled = 500
+const maxScaleReplicas = 500
 
 // sizeReplacer expands the placeholders that depend on the replica count.
-func size(replicas int) *strings.Replacer {
-	return strings.NewReplacer(replicasOf, fmt.Sprint(replicas), halfMore, fmt.Sprint(min(replicas*3/2, mostScaled)))
+func sizeReplacer(replicas int) *strings.Replacer {
+	return strings.NewReplacer(replicasPlaceholder, fmt.Sprint(replicas), scaledUpPlaceholder, fmt.Sprint(min(replicas*3/2, maxScaleReplicas)))
 }
 
 // movesReplacer expands the placeholders that depend on the Rollout's steps.
-func (of *specimen) moves() *strings.Replacer {
+func (of *normalizedSpec) movesReplacer() *strings.Replacer {
 	var steps []v1alpha1.CanaryStep
 	if c := of.spec.Strategy.Canary; c != nil {
 		steps = c.Steps
 	}
-	promotions := pauses(steps)
+	promotions := manualPauses(steps)
 	if b := of.spec.Strategy.BlueGreen; b != nil && b.AutoPromotionEnabled != nil && !*b.AutoPromotionEnabled {
 		promotions++
 	}
-	pairs := []string{toTheEnd, "update" + strings.Repeat(", promote", promotions)}
+	pairs := []string{fullUpdatePlaceholder, "update" + strings.Repeat(", promote", promotions)}
 	for i := len(steps) - 1; i >= 0; i-- {
 		if w := steps[i].SetWeight; w != nil && *w > 0 && *w < 100 {
-			pairs = append(pairs, onTheWay, fmt.Sprintf("update%s, until %d", strings.Repeat(", promote", pauses(steps[:i])), *w))
+			pairs = append(pairs, midUpdatePlaceholder, fmt.Sprintf("update%s, until %d", strings.Repeat(", promote", manualPauses(steps[:i])), *w))
 			break
 		}
 	}
@@ -44,7 +44,7 @@ func (of *specimen) moves() *strings.Replacer {
 }
 
 // manualPauses counts the pause steps without a duration, which need a promotion.
-func pauses(steps []v1alpha1.CanaryStep) int {
+func manualPauses(steps []v1alpha1.CanaryStep) int {
 	n := 0
 	for _, step := range steps {
 		if step.Pause != nil && step.Pause.Duration == nil {

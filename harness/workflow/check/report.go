@@ -14,90 +14,90 @@ import (
 )
 
 // reportBuilder turns rule results into findings.
-type writer struct {
+type reportBuilder struct {
 	Options
-	*asker
+	*evaluator
 }
 
 // buildReport collects the findings for all workloads.
-func report(f *manifest.Fleet, o Options, a *asker, kins []*kin) *findings.Report {
+func buildReport(f *manifest.Set, o Options, a *evaluator, groups []*specGroup) *findings.Report {
 	out := &findings.Report{Version: o.Version, Findings: []findings.Finding{}, Guards: map[string]string{}}
 	used := scenario.VersionSet{}
 	used.Add(scenario.ArgoRollouts, o.Version)
-	used.Add(scenario.Kubernetes, kubernetes)
-	out.AddCaveats(findings.Place{}, used.Notes()...)
+	used.Add(scenario.Kubernetes, kubernetesVersion)
+	out.AddCaveats(findings.Location{}, used.Notes()...)
 	for _, p := range f.Problems {
-		if p.Hides() { // the unreadable document may have been a Rollout
-			out.Findings = append(out.Findings, unchecked("", placeOf(p.Place), p.Text))
+		if p.MayHideWorkload() { // the unreadable document may have been a Rollout
+			out.Findings = append(out.Findings, unchecked("", parseLocation(p.Place), p.Text))
 		}
 	}
-	var members []member
-	var of []*kin
-	for _, k := range kins {
+	var members []rolloutEntry
+	var of []*specGroup
+	for _, k := range groups {
 		for _, m := range k.members {
 			members, of = append(members, m), append(of, k)
 		}
 	}
-	w := &writer{o, a}
+	w := &reportBuilder{o, a}
 	found := make([][]findings.Finding, len(members))
-	each(len(members), func(i int) { found[i] = w.member(members[i], of[i]) })
+	parallelFor(len(members), func(i int) { found[i] = w.rolloutFindings(members[i], of[i]) })
 	for i, m := range members {
 		out.Rollouts = append(out.Rollouts, rolloutOf(m.Object))
 		for _, one := range found[i] {
-			w.file(out, one)
+			w.addFinding(out, one)
 		}
 	}
-	if w.workloads(f, out); o.Deep > 0 {
-		w.deepen(kins, out)
+	if w.workloads(f, out); o.SearchTime > 0 {
+		w.addSearchFindings(groups, out)
 	}
-	for _, r := range f.Unseen {
+	for _, r := range f.Unavailable {
 		out.Notes = append(out.Notes, "not checked: "+r.String())
 	}
-	out.Unasked, out.Warnings = unasked(kins), w.warnings(f)
+	out.Skipped, out.Warnings = skippedRules(groups), w.warnings(f)
 	return out
 }
 
 // addFinding adds f to the failing findings or to the advisories.
-func (w *writer) file(to *findings.Report, f findings.Finding) {
-	if f.Situation == findings.Unchecked || f.Behind == "" && f.Edit != nil {
+func (w *reportBuilder) addFinding(to *findings.Report, f findings.Finding) {
+	if f.Rule == findings.Unchecked || f.Precondition == "" && f.Edit != nil {
 		to.Findings = append(to.Findings, f)
 	} else {
-		to.Aside = append(to.Aside, f)
+		to.Advisories = append(to.Advisories, f)
 	}
-	explain(to.Guards, w.Version, f)
+	describeGuards(to.Guards, w.Version, f)
 }
 
-func placeOf(text string) findings.Place {
+func parseLocation(text string) findings.Location {
 	if i := strings.LastIndexByte(text, ':'); i > 0 {
 		if line, err := strconv.Atoi(text[i+1:]); err == nil {
-			return findings.Place{File: text[:i], Line: line}
+			return findings.Location{File: text[:i], Line: line}
 		}
 	}
-	return findings.Place{File: text, Line: 1}
+	return findings.Location{File: text, Line: 1}
 }
 
 func nameOf(ro manifest.Object) string { return strings.TrimPrefix(ro.String(), "Rollout ") }
 
-func unchecked(name string, at findings.Place, why string) findings.Finding {
+func unchecked(name string, at findings.Location, why string) findings.Finding {
 	return findings.Finding{
-		Situation: findings.Unchecked, When: "it cannot be checked", Rollout: name, Manifest: at, Decided: at, Harms: []findings.Harm{{End: why}},
+		Rule: findings.Unchecked, When: "it cannot be checked", Rollout: name, Manifest: at, FixLocation: at, Violations: []findings.Violation{{BadOutcome: why}},
 	}
 }
 
 // skippedRules returns the rules whose scenarios reject some Rollouts.
-func unasked(kins []*kin) []findings.Unasked {
-	var out []findings.Unasked
-	for i, s := range Situations {
-		one := findings.Unasked{Situation: s.ID, When: s.When}
-		for _, k := range kins {
+func skippedRules(groups []*specGroup) []findings.SkippedRule {
+	var out []findings.SkippedRule
+	for i, s := range RolloutRules {
+		one := findings.SkippedRule{Rule: s.ID, When: s.When}
+		for _, k := range groups {
 			for _, m := range k.members {
-				if why := cmp.Or(k.studies[i].refused[m.most], k.studies[i].refused[m.least]); why != nil {
+				if why := cmp.Or(k.results[i].unsupported[m.maxReplicas], k.results[i].unsupported[m.minReplicas]); why != nil {
 					one.Rollouts++
 					one.Why = cmp.Or(one.Why, nameOf(m.Object)+": "+why.Error())
 				}
 			}
 		}
-		if one.Rollouts > 0 && s.Behind == "" {
+		if one.Rollouts > 0 && s.Precondition == "" {
 			out = append(out, one)
 		}
 	}
@@ -105,13 +105,13 @@ func unasked(kins []*kin) []findings.Unasked {
 }
 
 // rolloutFindings returns the findings for one Rollout.
-func (w *writer) member(m member, k *kin) []findings.Finding {
-	if flaw := cmp.Or(m.flaw, k.flaw(), k.unanswered(m.most)); flaw != "" {
-		return []findings.Finding{unchecked(nameOf(m.Object), rolloutOf(m.Object).Manifest, flaw)}
+func (w *reportBuilder) rolloutFindings(m rolloutEntry, k *specGroup) []findings.Finding {
+	if problem := cmp.Or(m.problem, k.validationProblem(), k.unsupportedReason(m.maxReplicas)); problem != "" {
+		return []findings.Finding{unchecked(nameOf(m.Object), rolloutOf(m.Object).Manifest, problem)}
 	}
 	var out []findings.Finding
-	for _, s := range k.studies {
-		if f, harmed := w.finding(m, s); harmed {
+	for _, s := range k.results {
+		if f, violated := w.finding(m, s); violated {
 			out = append(out, f)
 		}
 	}
@@ -120,45 +120,45 @@ func (w *writer) member(m member, k *kin) []findings.Finding {
 
 // finding returns a rule's finding for a Rollout at its maximum replica count, or else at its
 // minimum.
-func (w *writer) finding(m member, s study) (out findings.Finding, harmed bool) {
-	at := m.most
-	if len(s.harms[at]) == 0 {
-		at = m.least
+func (w *reportBuilder) finding(m rolloutEntry, s ruleResult) (out findings.Finding, violated bool) {
+	at := m.maxReplicas
+	if len(s.violations[at]) == 0 {
+		at = m.minReplicas
 	}
-	if len(s.harms[at]) == 0 {
+	if len(s.violations[at]) == 0 {
 		return out, false
 	}
-	out = m.finding(s.situation)
-	out.Harms, out.Replicas, out.SafeTo, out.Run = s.harms[at], s.asked[at], s.safeTo, w.proof(s.situation, m, at)
-	if e := s.heals[at]; e != nil {
+	out = m.finding(s.rule)
+	out.Violations, out.Replicas, out.MaxSafeReplicas, out.Run = s.violations[at], s.evaluated[at], s.maxSafeReplicas, w.reproduceArgs(s.rule, m, at)
+	if e := s.fixes[at]; e != nil {
 		out.Edit = &e.Edit
-		w.decide(&out, m.Object)
+		w.locateFix(&out, m.Object)
 	}
 	return out, true
 }
 
 // finding returns a finding for the rule with no violations filled in.
-func (m member) finding(s *Situation) findings.Finding {
+func (m rolloutEntry) finding(s *Rule) findings.Finding {
 	at := rolloutOf(m.Object)
 	return findings.Finding{
-		Situation: s.ID, When: s.When, Behind: s.Behind, Rollout: at.Name, Manifest: at.Manifest, Decided: at.Manifest, Accepts: m.GetAnnotations()[findings.Annotation],
+		Rule: s.ID, When: s.When, Precondition: s.Precondition, Rollout: at.Name, Manifest: at.Manifest, FixLocation: at.Manifest, AcceptAnnotation: m.GetAnnotations()[findings.AcceptAnnotation],
 	}
 }
 
 // locateFix sets the source line of a finding's edit.
-func (w *writer) decide(f *findings.Finding, in manifest.Object) {
+func (w *reportBuilder) locateFix(f *findings.Finding, in manifest.Object) {
 	if from := w.Origin(in, f.Edit.At); from.File != "" {
-		f.Decided, f.Shared = findings.Place{File: from.File, Line: max(from.Line, 1)}, from.Shared
+		f.FixLocation, f.Shared = findings.Location{File: from.File, Line: max(from.Line, 1)}, from.Shared
 	}
 }
 
 // describeGuards adds a description of each of the finding's guards to known.
-func explain(known map[string]string, version string, f findings.Finding) {
-	if !slices.ContainsFunc(f.Harms, func(h findings.Harm) bool { return h.Guard != "" && known[h.Guard] == "" }) {
+func describeGuards(known map[string]string, version string, f findings.Finding) {
+	if !slices.ContainsFunc(f.Violations, func(h findings.Violation) bool { return h.Guard != "" && known[h.Guard] == "" }) {
 		return
 	}
-	i := slices.IndexFunc(asked(), func(s Situation) bool { return s.ID == f.Situation })
-	scene, err := scenarios.Get(asked()[i].Scenario)
+	i := slices.IndexFunc(allRules(), func(s Rule) bool { return s.ID == f.Rule })
+	scene, err := scenarios.Get(allRules()[i].Scenario)
 	if err != nil {
 		return
 	}
@@ -166,7 +166,7 @@ func explain(known map[string]string, version string, f findings.Finding) {
 	if err != nil {
 		return
 	}
-	for _, h := range f.Harms {
+	for _, h := range f.Violations {
 		if at := slices.IndexFunc(p.Guards, func(g judge.Guard) bool { return g.ID == h.Guard }); at >= 0 {
 			known[h.Guard] = cmp.Or(known[h.Guard], p.Counted(p.Guards[at].Series), p.Guards[at].Sentence)
 		}

@@ -10,16 +10,16 @@ import (
 
 // maxReproduceReplicas is the preferred maximum replica count of a reproduction. More pods take
 // minutes to become ready one by one and show the same result.
-const provable = 20
+const maxReproduceReplicas = 20
 
 // reproduceArgs returns the reckon arguments that run a rule on the real controller. It returns nil
 // if the scenario's parameters cannot express the Rollout.
-func (a *asker) proof(s *Situation, m member, replicas int) []string {
-	if replicas > provable && len(a.ask(s, m.specimen, provable).harms) > 0 {
-		replicas = provable
+func (a *evaluator) reproduceArgs(s *Rule, m rolloutEntry, replicas int) []string {
+	if replicas > maxReproduceReplicas && len(a.evaluate(s, m.normalizedSpec, maxReproduceReplicas).violations) > 0 {
+		replicas = maxReproduceReplicas
 	}
-	q := a.question(s, m.specimen)
-	params, sets, err := q.sized(replicas)
+	q := a.queryFor(s, m.normalizedSpec)
+	params, sets, err := q.paramsFor(replicas)
 	if err != nil {
 		return nil
 	}
@@ -30,7 +30,7 @@ func (a *asker) proof(s *Situation, m member, replicas int) []string {
 	} else if m.beyondParameters() {
 		return nil
 	} else {
-		sets = slices.DeleteFunc(scenario.Settings(q.scenario.Defaults(), params), func(set string) bool {
+		sets = slices.DeleteFunc(scenario.NonDefaultSettings(q.scenario.Defaults(), params), func(set string) bool {
 			name, _, _ := strings.Cut(set, "=")
 			// the controller's default delays would only slow the run down
 			return strings.HasSuffix(name, "DelaySeconds") && !m.sets(name)
@@ -46,13 +46,13 @@ func (a *asker) proof(s *Situation, m member, replicas int) []string {
 const stdin = "stdin"
 
 // beyondParameters reports whether the Rollout uses a field that no scenario has a parameter for.
-func (of *specimen) beyondParameters() bool {
+func (of *normalizedSpec) beyondParameters() bool {
 	c := of.spec.Strategy.Canary
 	return c != nil && c.ReplicaProgressThreshold != nil
 }
 
 // sets reports whether the Rollout's manifest sets a parameter.
-func (of *specimen) sets(param string) bool {
+func (of *normalizedSpec) sets(param string) bool {
 	read, err := of.read()
-	return err == nil && read.Sets(param)
+	return err == nil && read.SetsParam(param)
 }

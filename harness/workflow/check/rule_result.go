@@ -8,84 +8,84 @@ import (
 )
 
 // ruleResult holds the results of one rule for one spec, by replica count.
-type study struct {
-	situation *Situation
+type ruleResult struct {
+	rule *Rule
 	// violations and fixes have entries for the unsafe counts. A fix is nil if none is known.
-	harms map[int][]findings.Harm
-	heals map[int]*edited
+	violations map[int][]findings.Violation
+	fixes      map[int]*candidateFix
 	// evaluated maps each supported count to the possibly capped count that was evaluated.
-	asked map[int]int
+	evaluated map[int]int
 	// unsupported holds the errors for the counts that the scenario rejects.
-	refused map[int]error
+	unsupported map[int]error
 	// maxSafeReplicas is the highest count such that all counts from 1 up to it are safe.
-	safeTo int
+	maxSafeReplicas int
 }
 
 // evaluateSizes evaluates a rule for each replica count in ascending order, and searches for fixes
 // if any is unsafe.
-func (a *asker) study(s *Situation, of *specimen, sizes []int) study {
-	out := study{situation: s, harms: map[int][]findings.Harm{}, asked: map[int]int{}, refused: map[int]error{}}
-	var harmed []int
+func (a *evaluator) evaluateSizes(s *Rule, of *normalizedSpec, sizes []int) ruleResult {
+	out := ruleResult{rule: s, violations: map[int][]findings.Violation{}, evaluated: map[int]int{}, unsupported: map[int]error{}}
+	var violated []int
 	for _, n := range sizes {
-		switch found := a.ask(s, of, n); {
-		case errors.Is(found.refused, errNotThere):
-		case found.refused != nil:
-			out.refused[n] = found.refused
-		case len(found.harms) > 0:
-			out.harms[n], out.asked[n], harmed = found.harms, found.replicas, append(harmed, n)
+		switch found := a.evaluate(s, of, n); {
+		case errors.Is(found.unsupported, errNotApplicable):
+		case found.unsupported != nil:
+			out.unsupported[n] = found.unsupported
+		case len(found.violations) > 0:
+			out.violations[n], out.evaluated[n], violated = found.violations, found.replicas, append(violated, n)
 		default:
-			out.asked[n] = found.replicas
+			out.evaluated[n] = found.replicas
 		}
 	}
-	if len(harmed) > 0 {
-		for n := 1; n < harmed[0]; n++ {
-			found := a.ask(s, of, n)
-			if len(found.harms) > 0 {
+	if len(violated) > 0 {
+		for n := 1; n < violated[0]; n++ {
+			found := a.evaluate(s, of, n)
+			if len(found.violations) > 0 {
 				break
-			} else if found.refused == nil {
-				out.safeTo = n
+			} else if found.unsupported == nil {
+				out.maxSafeReplicas = n
 			}
 		}
-		if s.Behind == "" {
-			out.heals = a.heal(s, of, harmed)
+		if s.Precondition == "" {
+			out.fixes = a.findFixes(s, of, violated)
 		}
 	}
 	return out
 }
 
 // safe reports whether the scenario supports the input and predicts no violation.
-func (a *asker) safe(s *Situation, of *specimen, replicas int) bool {
-	found := a.ask(s, of, replicas)
-	return found.refused == nil && len(found.harms) == 0
+func (a *evaluator) safe(s *Rule, of *normalizedSpec, replicas int) bool {
+	found := a.evaluate(s, of, replicas)
+	return found.unsupported == nil && len(found.violations) == 0
 }
 
 // findFixes finds, for each unsafe replica count, the first edit that satisfies the rule without
 // making another rule worse. If no single edit works, it tries pairs.
-func (a *asker) heal(s *Situation, of *specimen, harmed []int) map[int]*edited {
-	out := map[int]*edited{}
-	try := func(e edited) {
-		var healed []int
-		for _, n := range harmed {
-			if !a.safe(s, e.specimen, n) {
+func (a *evaluator) findFixes(s *Rule, of *normalizedSpec, violated []int) map[int]*candidateFix {
+	out := map[int]*candidateFix{}
+	try := func(e candidateFix) {
+		var fixed []int
+		for _, n := range violated {
+			if !a.safe(s, e.normalizedSpec, n) {
 				break // the edit is unlikely to fix larger counts either
 			}
-			healed = append(healed, n)
+			fixed = append(fixed, n)
 		}
-		if len(healed) == 0 || a.worsens(of, e.specimen, healed[0]) || a.worsens(of, e.specimen, healed[len(healed)-1]) {
+		if len(fixed) == 0 || a.worsens(of, e.normalizedSpec, fixed[0]) || a.worsens(of, e.normalizedSpec, fixed[len(fixed)-1]) {
 			return
 		}
-		for _, n := range healed {
+		for _, n := range fixed {
 			out[n] = &e
 		}
-		harmed = harmed[len(healed):]
+		violated = violated[len(fixed):]
 	}
-	all := edits(of, harmed[0])
-	for i := 0; i < len(all) && len(harmed) > 0; i++ {
+	all := candidateFixes(of, violated[0])
+	for i := 0; i < len(all) && len(violated) > 0; i++ {
 		try(all[i])
 	}
-	for i := 0; i < len(all) && len(harmed) > 0; i++ {
-		for _, e := range edits(all[i].specimen, harmed[0]) {
-			if e.Field != all[i].Field && len(harmed) > 0 {
+	for i := 0; i < len(all) && len(violated) > 0; i++ {
+		for _, e := range candidateFixes(all[i].normalizedSpec, violated[0]) {
+			if e.Field != all[i].Field && len(violated) > 0 {
 				try(all[i].and(e))
 			}
 		}
@@ -94,8 +94,8 @@ func (a *asker) heal(s *Situation, of *specimen, harmed []int) map[int]*edited {
 }
 
 // worsens reports whether an edit makes the result of any rule worse.
-func (a *asker) worsens(of, then *specimen, replicas int) bool {
-	return slices.ContainsFunc(Situations, func(s Situation) bool {
-		return s.Behind == "" && a.ask(&s, then, replicas).worse(a.ask(&s, of, replicas))
+func (a *evaluator) worsens(of, then *normalizedSpec, replicas int) bool {
+	return slices.ContainsFunc(RolloutRules, func(s Rule) bool {
+		return s.Precondition == "" && a.evaluate(&s, then, replicas).worse(a.evaluate(&s, of, replicas))
 	})
 }

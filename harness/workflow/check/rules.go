@@ -9,41 +9,41 @@ import (
 
 // Rule tests one event that every workload meets sooner or later, such as a rollback. It evaluates
 // a scenario's prediction: a guard above its limit or a wrong final value is a finding.
-type Situation struct {
+type Rule struct {
 	// ID names the rule in annotations, baselines and reports.
 	ID string
 	// When describes the event to the user.
 	When string
 	// Scenario is evaluated with the parameters in Set, written as NAME=VALUE like --set.
 	// Placeholders in braces are expanded for each Rollout; see placeholders.go.
-	Scenario string
-	Set      []string
-	Ends     []End
+	Scenario    string
+	Set         []string
+	FinalValues []FinalValue
 	// Guards lists guards to check in addition to defaultGuards.
 	Guards []string
 	// Precondition describes a hypothetical manifest change that Set simulates. Such a rule applies
 	// only to Rollouts without that change, and its findings are advisories.
-	Behind string
+	Precondition string
 }
 
 // FinalValue is the value that a claim's predicted sequence must end with.
-type End struct {
+type FinalValue struct {
 	Claim, Value string
 	// FailureText describes the consequence of any other value.
-	Else string
+	FailureText string
 }
 
 // RolloutRules lists the rules for Rollouts. To add a rule, add an entry.
-var Situations = []Situation{
+var RolloutRules = []Rule{
 	{
 		ID: "update", When: "it is updated", Scenario: "rollout", Set: []string{"script=[{to the end}]"},
-		Ends: []End{{Claim: "stable", Value: "2", Else: "the new version is never promoted"}},
+		FinalValues: []FinalValue{{Claim: "stable", Value: "2", FailureText: "the new version is never promoted"}},
 	},
 	{
 		ID: "size", When: "an update has all its pods", Scenario: "canary-sizes",
-		Ends: []End{
-			{Claim: "final-promoted", Value: "1", Else: "the new version is never promoted"},
-			{Claim: "canary-sizes", Value: "{replicas}", Else: "there are not as many pods as replicas, and so the Rollout is never Healthy"},
+		FinalValues: []FinalValue{
+			{Claim: "final-promoted", Value: "1", FailureText: "the new version is never promoted"},
+			{Claim: "canary-sizes", Value: "{replicas}", FailureText: "there are not as many pods as replicas, and so the Rollout is never Healthy"},
 		},
 	},
 	{
@@ -54,7 +54,7 @@ var Situations = []Situation{
 	},
 	{
 		ID: "abort", When: "an update is aborted on its way", Scenario: "rollout", Set: []string{"script=[{on the way}, abort]"},
-		Ends: []End{{Claim: "weights", Value: "0", Else: "the aborted version keeps a part of the traffic"}},
+		FinalValues: []FinalValue{{Claim: "weights", Value: "0", FailureText: "the aborted version keeps a part of the traffic"}},
 	},
 	{
 		ID: "superseded", When: "a newer version comes while an update is on its way", Scenario: "rollout", Set: []string{"script=[{on the way}, update]"},
@@ -71,37 +71,37 @@ var Situations = []Situation{
 	},
 	{
 		ID: "blue-green-rollback", When: "a blue-green Rollout is rolled back to the version before", Scenario: "blue-green", Set: []string{"course=rollback"},
-		Ends: []End{{Claim: "active", Value: "1", Else: "the active Service stays with the version that is fled"}},
+		FinalValues: []FinalValue{{Claim: "active", Value: "1", FailureText: "the active Service stays with the version that is fled"}},
 	},
 	{
 		ID: "rollback-window", When: "it is rolled back to the version before", Scenario: "rollback-window", Set: []string{"rollbackWindow=1"},
-		Behind: "spec.rollbackWindow is set",
+		Precondition: "spec.rollbackWindow is set",
 	},
 }
 
 // defaultGuards are the guards on the service that clients receive. Guards on unavailable pods are
 // omitted, because maxUnavailable and the rule's replica count allow those.
-var guards = []string{"overload", "nowhere", "to-nobody"}
+var defaultGuards = []string{"overload", "nowhere", "to-nobody"}
 
 // allRules returns the rules for all kinds of workloads.
-func asked() []Situation {
-	out := slices.Clone(Situations)
-	for _, h := range hazards {
-		out = append(out, h.Situation)
+func allRules() []Rule {
+	out := slices.Clone(RolloutRules)
+	for _, h := range workloadRules {
+		out = append(out, h.Rule)
 	}
 	return out
 }
 
 // RuleIDs returns the rule IDs that a user can accept findings for.
-func Names() []string {
+func RuleIDs() []string {
 	var out []string
-	for _, s := range asked() {
-		if s.Behind == "" {
+	for _, s := range allRules() {
+		if s.Precondition == "" {
 			out = append(out, s.ID)
 		}
 	}
-	for _, what := range slices.Sorted(maps.Keys(rolloutsearch.Usual())) {
-		out = append(out, searched+what)
+	for _, what := range slices.Sorted(maps.Keys(rolloutsearch.DefaultLimits())) {
+		out = append(out, searchRulePrefix+what)
 	}
-	return append(out, stopping)
+	return append(out, stopRuleID)
 }

@@ -13,7 +13,7 @@ import (
 
 // statefulSetNotes returns notes on a StatefulSet whose updates behave differently from
 // Kubernetes 1.38 on. They are not findings, because no run has confirmed these rules.
-func statefulSetNotes(o owned) []string {
+func statefulSetNotes(o podOwner) []string {
 	if o.err != nil || o.GetKind() != "StatefulSet" {
 		return nil
 	}
@@ -21,13 +21,13 @@ func statefulSetNotes(o owned) []string {
 	maxUnavailable, _, _ := unstructured.NestedString(content, "spec", "updateStrategy", "rollingUpdate", "maxUnavailable")
 	partitioned := o.number("partition") > 0
 	var changes []string
-	if manifest.Text(content, "spec", "updateStrategy", "type") == string(appsv1.RecreateStatefulSetStrategyType) {
+	if manifest.StringAt(content, "spec", "updateStrategy", "type") == string(appsv1.RecreateStatefulSetStrategyType) {
 		changes = append(changes, "its Recreate strategy is enabled by default and stops all pods on every update, which is not checked")
 	}
 	if partitioned && strings.HasSuffix(maxUnavailable, "%") {
 		changes = append(changes, "maxUnavailable is a percentage of replicas minus partition")
 	}
-	if partitioned && manifest.Text(content, "spec", "podManagementPolicy") == string(appsv1.ParallelPodManagement) {
+	if partitioned && manifest.StringAt(content, "spec", "podManagementPolicy") == string(appsv1.ParallelPodManagement) {
 		changes = append(changes, "unavailable pods below the partition no longer delay an update")
 	}
 	if len(changes) == 0 {

@@ -16,11 +16,11 @@ import (
 
 // workloadRule is a rule about the built-in Kubernetes controllers. Its scenario also verifies
 // whether a remedy works.
-type hazard struct {
-	Situation
+type workloadRule struct {
+	Rule
 	// applies reports whether the rule applies to a workload, and returns the settings that scale
 	// the workload to a size that the scenario supports.
-	asks     func(owned) (sets []string, is bool)
+	applies  func(podOwner) (sets []string, is bool)
 	remedies []remedy
 }
 
@@ -30,16 +30,16 @@ type remedy struct {
 	set       []string
 }
 
-var hazards = []hazard{
+var workloadRules = []workloadRule{
 	{
-		Situation{ID: "restart", When: "it is restarted or updated", Scenario: "single-replica-restart", Guards: []string{workload.Gap}}, owned.restart,
+		Rule{ID: "restart", When: "it is restarted or updated", Scenario: "single-replica-restart", Guards: []string{workload.OutageGuard}}, podOwner.restart,
 		[]remedy{{"maxUnavailable", "make it 0, with a maxSurge of 1", []string{"maxUnavailable=0", "maxSurge=1"}}},
 	},
 	{
-		Situation{
+		Rule{
 			ID: "drain", When: "a node with its pods is drained", Scenario: "eviction", Set: []string{"evictions=1"},
-			Ends: []End{{Claim: "answers", Value: "201", Else: "no pod is ever evicted"}},
-		}, owned.drain,
+			FinalValues: []FinalValue{{Claim: "answers", Value: "201", FailureText: "no pod is ever evicted"}},
+		}, podOwner.drain,
 		[]remedy{
 			{"replicas", "make it 2", []string{"replicas=2"}},
 			{"limit", "put maxUnavailable: 1 in its place", []string{"budget=maxUnavailable", "limit=1"}},
@@ -47,54 +47,54 @@ var hazards = []hazard{
 		},
 	},
 	{
-		Situation{ID: "apply", When: "it is applied while its autoscaler is at the most", Scenario: "autoscaled-apply"}, owned.apply,
+		Rule{ID: "apply", When: "it is applied while its autoscaler is at the most", Scenario: "autoscaled-apply"}, podOwner.apply,
 		[]remedy{{"replicas", "delete it, at a quiet hour: the first apply without it leaves 1 replica", []string{"field=absent"}}},
 	},
 }
 
 // restart applies to a Deployment that has one replica or allows all pods to be unavailable. Both
 // behave like a single replica.
-func (o owned) restart() ([]string, bool) {
+func (o podOwner) restart() ([]string, bool) {
 	if o.GetKind() != "Deployment" || o.number("replicas") == 1 {
 		return nil, o.GetKind() == "Deployment"
 	}
 	d := workload.DefaultDeployment(1)
-	_, err := o.Fill(&d, func(string) bool { return false })
-	least, _ := d.Fences()
-	return []string{"replicas=1", "maxUnavailable=1"}, err == nil && least <= 0
+	_, err := o.FillParams(&d, func(string) bool { return false })
+	lower, _ := d.PodBounds()
+	return []string{"replicas=1", "maxUnavailable=1"}, err == nil && lower <= 0
 }
 
 // drain applies to a workload with a PDB, which counts all pods that it selects. The count is
 // capped at 100, above which percentages round in the same way.
-func (o owned) drain() ([]string, bool) {
-	beyond := max(0, o.budgeted-100)
-	sets := []string{fmt.Sprint("replicas=", o.budgeted-beyond), fmt.Sprint("budgets=", min(2, o.number("budgets")))}
-	if least := o.number("limit"); least > 0 && o.Text("budget") == "minAvailable" {
-		sets = append(sets, fmt.Sprint("limit=", max(0, least-beyond)))
+func (o podOwner) drain() ([]string, bool) {
+	beyond := max(0, o.pdbPods-100)
+	sets := []string{fmt.Sprint("replicas=", o.pdbPods-beyond), fmt.Sprint("budgets=", min(2, o.number("budgets")))}
+	if lower := o.number("limit"); lower > 0 && o.FormatValue("budget") == "minAvailable" {
+		sets = append(sets, fmt.Sprint("limit=", max(0, lower-beyond)))
 	}
 	return sets, o.Values["limit"] != nil
 }
 
 // apply applies to a workload that has an HPA and also sets replicas. Only the fraction of pods
 // that remains matters, so large counts are scaled down.
-func (o owned) apply() (sets []string, is bool) {
+func (o podOwner) apply() (sets []string, is bool) {
 	const takes = 500
-	most := max(takes, o.number("maxReplicas"), o.number("replicas"))
+	upper := max(takes, o.number("maxReplicas"), o.number("replicas"))
 	for _, param := range []string{"replicas", "minReplicas", "maxReplicas"} {
-		sets = append(sets, fmt.Sprintf("%s=%d", param, max(1, o.number(param)*takes/most)))
+		sets = append(sets, fmt.Sprintf("%s=%d", param, max(1, o.number(param)*takes/upper)))
 	}
 	return sets, o.Values["maxReplicas"] != nil && o.Values["field"] == nil
 }
 
-const stopping = "stop"
+const stopRuleID = "stop"
 
 // sleepCommand matches a sleep in a shell command.
-var sleeps = regexp.MustCompile(`\bsleep +([\d.]+)([smh]?)\b`)
+var sleepCommand = regexp.MustCompile(`\bsleep +([\d.]+)([smh]?)\b`)
 
 // checkPreStop reports a preStop hook that sleeps for the whole grace period. The period starts
 // before the hook, and after it the kubelet gives the process only 2 s
 // (minimumGracePeriodInSeconds). This is the only rule without a scenario.
-func cutShort(pod corev1.PodSpec) (findings.Finding, bool) {
+func checkPreStop(pod corev1.PodSpec) (findings.Finding, bool) {
 	grace := ptr.Deref(pod.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)
 	for i, c := range pod.Containers {
 		seconds := sleepOf(ptr.Deref(ptr.Deref(c.Lifecycle, corev1.Lifecycle{}).PreStop, corev1.LifecycleHandler{}))
@@ -103,9 +103,9 @@ func cutShort(pod corev1.PodSpec) (findings.Finding, bool) {
 		}
 		field := fmt.Sprintf("spec.template.spec.containers[%d].lifecycle.preStop", i)
 		return findings.Finding{
-			Situation: stopping, When: "a pod is stopped",
-			Harms: []findings.Harm{{End: fmt.Sprintf("the hook takes all %d s of grace, and the program is killed 2 s after SIGTERM", grace)}},
-			Edit:  &findings.Edit{Field: field, At: field, Now: fmt.Sprintf("a sleep of %d s", seconds), Do: fmt.Sprintf("raise terminationGracePeriodSeconds, to %d plus what the program takes to end", seconds)},
+			Rule: stopRuleID, When: "a pod is stopped",
+			Violations: []findings.Violation{{BadOutcome: fmt.Sprintf("the hook takes all %d s of grace, and the program is killed 2 s after SIGTERM", grace)}},
+			Edit:       &findings.Edit{Field: field, At: field, Current: fmt.Sprintf("a sleep of %d s", seconds), Instruction: fmt.Sprintf("raise terminationGracePeriodSeconds, to %d plus what the program takes to end", seconds)},
 		}, true
 	}
 	return findings.Finding{}, false
@@ -115,7 +115,7 @@ func sleepOf(hook corev1.LifecycleHandler) (seconds int64) {
 	if hook.Sleep != nil {
 		return hook.Sleep.Seconds
 	}
-	for _, m := range sleeps.FindAllStringSubmatch(strings.Join(ptr.Deref(hook.Exec, corev1.ExecAction{}).Command, " "), -1) {
+	for _, m := range sleepCommand.FindAllStringSubmatch(strings.Join(ptr.Deref(hook.Exec, corev1.ExecAction{}).Command, " "), -1) {
 		d, _ := time.ParseDuration(m[1] + cmp.Or(m[2], "s"))
 		seconds += int64(d.Seconds())
 	}

@@ -17,7 +17,7 @@ import (
 
 // workloadManifest returns an 11-line manifest, with replicas on line 5, the strategy on line 6 and
 // the pod's fields on line 10.
-func own(kind, replicas, strategy, container string) string {
+func workloadManifest(kind, replicas, strategy, container string) string {
 	return fmt.Sprintf(`apiVersion: apps/v1
 kind: %s
 metadata: {name: web}
@@ -32,7 +32,7 @@ spec:
 `, kind, replicas, strategy, container)
 }
 
-func budget(name, app, limit string) string {
+func pdbManifest(name, app, limit string) string {
 	return fmt.Sprintf("apiVersion: policy/v1\nkind: PodDisruptionBudget\nmetadata: {name: %s}\nspec:\n  %s\n  selector: {matchLabels: {app: %s}}\n---\n", name, limit, app)
 }
 
@@ -44,44 +44,44 @@ func briefly(all []findings.Finding) string {
 		if f.Edit == nil {
 			f.Edit = &findings.Edit{}
 		}
-		out = append(out, fmt.Sprintf("%s:%d %s", f.Situation, f.Decided.Line, strings.Split(f.Edit.Do, ",")[0]))
+		out = append(out, fmt.Sprintf("%s:%d %s", f.Rule, f.FixLocation.Line, strings.Split(f.Edit.Instruction, ",")[0]))
 	}
 	return strings.Join(out, "; ")
 }
 
 func TestDeploymentsAndStatefulSets(t *testing.T) {
 	t.Parallel()
-	one, three := own("Deployment", "replicas: 1", "", ""), own("Deployment", "replicas: 3", "", "")
+	one, three := workloadManifest("Deployment", "replicas: 1", "", ""), workloadManifest("Deployment", "replicas: 3", "", "")
 	hook := func(seconds int) string {
-		return own("Deployment", "", "", fmt.Sprintf("lifecycle: {preStop: {exec: {command: [sh, -c, sleep %d]}}}", seconds))
+		return workloadManifest("Deployment", "", "", fmt.Sprintf("lifecycle: {preStop: {exec: {command: [sh, -c, sleep %d]}}}", seconds))
 	}
 	for name, c := range map[string]struct{ text, want string }{
 		"one pod":                        {one, ""},
-		"one pod and no surge":           {own("Deployment", "", "strategy: {rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}", ""), "restart:6 make it 0"},
-		"Recreate is meant":              {own("Deployment", "", "strategy: {type: Recreate}", ""), ""},
-		"a budget with room":             {three + budget("a", "web", "minAvailable: 2"), ""},
-		"a budget that is rounded up":    {three + budget("a", "web", "minAvailable: 70%"), "drain:16 put maxUnavailable: 1 in its place"},
-		"a budget of other pods":         {three + budget("a", "db", "maxUnavailable: 0"), ""},
-		"a budget over the only pod":     {one + budget("a", "web", "minAvailable: 1"), "drain:5 make it 2"},
-		"two budgets":                    {three + budget("a", "web", "minAvailable: 1") + budget("b", "web", "minAvailable: 1"), "drain:19 let one budget select them"},
-		"a budget over a StatefulSet":    {own("StatefulSet", "replicas: 3", "updateStrategy: {type: OnDelete}", "") + budget("a", "web", "maxUnavailable: 0"), "drain:16 put maxUnavailable: 1 in its place"},
+		"one pod and no surge":           {workloadManifest("Deployment", "", "strategy: {rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}", ""), "restart:6 make it 0"},
+		"Recreate is meant":              {workloadManifest("Deployment", "", "strategy: {type: Recreate}", ""), ""},
+		"a budget with room":             {three + pdbManifest("a", "web", "minAvailable: 2"), ""},
+		"a budget that is rounded up":    {three + pdbManifest("a", "web", "minAvailable: 70%"), "drain:16 put maxUnavailable: 1 in its place"},
+		"a budget of other pods":         {three + pdbManifest("a", "db", "maxUnavailable: 0"), ""},
+		"a budget over the only pod":     {one + pdbManifest("a", "web", "minAvailable: 1"), "drain:5 make it 2"},
+		"two budgets":                    {three + pdbManifest("a", "web", "minAvailable: 1") + pdbManifest("b", "web", "minAvailable: 1"), "drain:19 let one budget select them"},
+		"a budget over a StatefulSet":    {workloadManifest("StatefulSet", "replicas: 3", "updateStrategy: {type: OnDelete}", "") + pdbManifest("a", "web", "maxUnavailable: 0"), "drain:16 put maxUnavailable: 1 in its place"},
 		"replicas under an autoscaler":   {three + autoscaler, "apply:5 delete it"},
-		"none under an autoscaler":       {own("Deployment", "", "", "") + autoscaler, ""},
+		"none under an autoscaler":       {workloadManifest("Deployment", "", "", "") + autoscaler, ""},
 		"a short hook":                   {hook(5), ""},
 		"a long hook":                    {hook(45), "stop:10 raise terminationGracePeriodSeconds"},
 		"a hook in minutes":              {strings.Replace(hook(1), "sleep 1", "sleep 1m", 1), "stop:10 raise terminationGracePeriodSeconds"},
-		"all pods at once":               {own("Deployment", "replicas: 4", "strategy: {rollingUpdate: {maxUnavailable: 100%}}", ""), "restart:6 make it 0"},
-		"a budget over two of one pod":   {one + strings.Replace(one, "name: web", "name: other", 1) + budget("a", "web", "minAvailable: 1"), ""},
-		"a budget over hundreds":         {own("Deployment", "replicas: 300", "", "") + budget("a", "web", "minAvailable: 300"), "drain:16 put maxUnavailable: 1 in its place"},
-		"and one with room":              {own("Deployment", "replicas: 300", "", "") + budget("a", "web", "minAvailable: 299"), ""},
-		"only the budget says where":     {one + budget("a, namespace: shop", "web", "minAvailable: 1"), "drain:5 make it 2"},
-		"a budget over a Rollout":        {strings.Replace(own("Rollout", "replicas: 4", "strategy: {canary: {}}", ""), "apps/v1", "argoproj.io/v1alpha1", 1) + budget("a", "web", "maxUnavailable: 0"), "drain:16 put maxUnavailable: 1 in its place"},
+		"all pods at once":               {workloadManifest("Deployment", "replicas: 4", "strategy: {rollingUpdate: {maxUnavailable: 100%}}", ""), "restart:6 make it 0"},
+		"a budget over two of one pod":   {one + strings.Replace(one, "name: web", "name: other", 1) + pdbManifest("a", "web", "minAvailable: 1"), ""},
+		"a budget over hundreds":         {workloadManifest("Deployment", "replicas: 300", "", "") + pdbManifest("a", "web", "minAvailable: 300"), "drain:16 put maxUnavailable: 1 in its place"},
+		"and one with room":              {workloadManifest("Deployment", "replicas: 300", "", "") + pdbManifest("a", "web", "minAvailable: 299"), ""},
+		"only the budget says where":     {one + pdbManifest("a, namespace: shop", "web", "minAvailable: 1"), "drain:5 make it 2"},
+		"a budget over a Rollout":        {strings.Replace(workloadManifest("Rollout", "replicas: 4", "strategy: {canary: {}}", ""), "apps/v1", "argoproj.io/v1alpha1", 1) + pdbManifest("a", "web", "maxUnavailable: 0"), "drain:16 put maxUnavailable: 1 in its place"},
 		"an autoscaler of thousands":     {three + strings.Replace(autoscaler, "30", "3000", 1), "apply:5 delete it"},
 		"one that no server takes":       {three + strings.Replace(autoscaler, "30", "2", 1), "unchecked:1 "},
 		"KEDA":                           {three + "{apiVersion: keda.sh/v1alpha1, kind: ScaledObject, metadata: {name: a}, spec: {scaleTargetRef: {name: web}}}", "apply:5 delete it"},
 		"an export has the autoscaler's": {strings.Replace(three, "name: web", "name: web, uid: a", 1) + autoscaler, ""},
-		"no pods":                        {own("Deployment", "replicas: 0", "", "") + budget("a", "web", "minAvailable: 1"), ""},
-		"what no server takes":           {own("Deployment", "replicas: three", "", ""), "unchecked:1 "},
+		"no pods":                        {workloadManifest("Deployment", "replicas: 0", "", "") + pdbManifest("a", "web", "minAvailable: 1"), ""},
+		"what no server takes":           {workloadManifest("Deployment", "replicas: three", "", ""), "unchecked:1 "},
 	} {
 		if got := briefly(checked(t, "v1.8.2", c.text).Findings); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
@@ -89,13 +89,13 @@ func TestDeploymentsAndStatefulSets(t *testing.T) {
 	}
 }
 
-func TestEnvironmentsKeepTheirBudgetsAndAutoscalers(t *testing.T) {
+func TestEnvironmentsKeepTheirPDBsAndHPAs(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, fstest.MapFS{
-		"dev/web.yaml":   {Data: []byte(own("Deployment", "replicas: 1", "", ""))},
-		"prod/web.yaml":  {Data: []byte(own("Deployment", "replicas: 3", "", ""))},
-		"prod/more.yaml": {Data: []byte(budget("a", "web", "minAvailable: 2") + autoscaler)},
+		"dev/web.yaml":   {Data: []byte(workloadManifest("Deployment", "replicas: 1", "", ""))},
+		"prod/web.yaml":  {Data: []byte(workloadManifest("Deployment", "replicas: 3", "", ""))},
+		"prod/more.yaml": {Data: []byte(pdbManifest("a", "web", "minAvailable: 2") + autoscaler)},
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -103,14 +103,14 @@ func TestEnvironmentsKeepTheirBudgetsAndAutoscalers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := check.Run(source.Fleet, check.Options{Version: "v1.8.2", Origin: source.Origin}).Findings
-	if briefly(got) != "apply:5 delete it" || got[0].Decided.File != "prod/web.yaml" {
+	got := check.Run(source.Objects, check.Options{Version: "v1.8.2", Origin: source.Origin}).Findings
+	if briefly(got) != "apply:5 delete it" || got[0].FixLocation.File != "prod/web.yaml" {
 		t.Errorf("%+v", got)
 	}
 }
 
 func TestADeepCheck(t *testing.T) {
-	tier.Long.Need(t)
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "web.yaml")
 	text := manifest("web", 2, window, "steps: [{setWeight: 50}, {pause: {}}, {setWeight: 100}]")
@@ -122,8 +122,8 @@ func TestADeepCheck(t *testing.T) {
 		t.Fatal(err)
 	}
 	for budget, want := range map[time.Duration]string{time.Hour: "search-overload:", time.Nanosecond: "unchecked:1"} {
-		if r := check.Run(source.Fleet, check.Options{Version: "v1.8.2", Deep: budget, Origin: source.Origin}); !strings.Contains(briefly(r.Findings), want) {
-			t.Errorf("in %s: %q, want %q; aside are %q", budget, briefly(r.Findings), want, briefly(r.Aside))
+		if r := check.Run(source.Objects, check.Options{Version: "v1.8.2", SearchTime: budget, Origin: source.Origin}); !strings.Contains(briefly(r.Findings), want) {
+			t.Errorf("in %s: %q, want %q; aside are %q", budget, briefly(r.Findings), want, briefly(r.Advisories))
 		}
 	}
 }

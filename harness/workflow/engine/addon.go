@@ -15,19 +15,19 @@ import (
 )
 
 // RolloutsAddon installs Argo Rollouts into a cluster that is kept for manual experiments.
-type Rollouts struct {
+type RolloutsAddon struct {
 	Builder *toolchain.Builder
 	Clock   clock.Clock
 	// Root is the state directory of embedded clusters. Cleanup uses it to find the controller's
 	// process.
 	Root string
 	// Parts must contain the built controller.
-	Parts Parts
+	Parts Artifacts
 }
 
 // Install applies the CRDs and starts the controller. The controller outlives this process and
 // stops with the cluster.
-func (r Rollouts) Accompany(ctx context.Context, c cluster.Cluster) error {
+func (r RolloutsAddon) Install(ctx context.Context, c cluster.Cluster) error {
 	artifact, ok := r.Parts[scenario.ArgoRollouts]
 	if !ok {
 		return errors.New("the controller of Argo Rollouts was not built")
@@ -44,7 +44,7 @@ func (r Rollouts) Accompany(ctx context.Context, c cluster.Cluster) error {
 	return nil
 }
 
-func (r Rollouts) asProcess(ctx context.Context, c cluster.Cluster, artifact toolchain.Artifact) error {
+func (r RolloutsAddon) asProcess(ctx context.Context, c cluster.Cluster, artifact toolchain.Artifact) error {
 	host, ok := c.(cluster.Host)
 	if !ok {
 		return fmt.Errorf("provider %s cannot run controllers as processes", c.Provider())
@@ -74,7 +74,7 @@ func (r Rollouts) asProcess(ctx context.Context, c cluster.Cluster, artifact too
 
 // inPod deploys the controller to watch the default namespace. The upstream manifests grant it
 // permissions in only one namespace.
-func (r Rollouts) inPod(ctx context.Context, c cluster.Cluster, loader cluster.ImageLoader, artifact toolchain.Artifact) error {
+func (r RolloutsAddon) inPod(ctx context.Context, c cluster.Cluster, loader cluster.ImageLoader, artifact toolchain.Artifact) error {
 	image, err := r.Builder.Image(ctx, artifact, toolchain.ImageSpec{User: argorollouts.User})
 	if err != nil {
 		return err
@@ -86,11 +86,11 @@ func (r Rollouts) inPod(ctx context.Context, c cluster.Cluster, loader cluster.I
 		return err
 	}
 	deployed, err := argorollouts.Deploy(ctx, argorollouts.DeployConfig{
-		REST: c.RESTConfig(), Namespace: argorollouts.Namespace, Watch: "default", Image: image.Ref, Assets: artifact.Assets, Version: artifact.Version,
+		REST: c.RESTConfig(), Namespace: argorollouts.Namespace, WatchNamespace: "default", Image: image.Ref, Assets: artifact.Assets, Version: artifact.Version,
 	})
 	if err != nil {
 		return err
 	}
-	deployed.Release()
+	deployed.StopWatching()
 	return nil
 }

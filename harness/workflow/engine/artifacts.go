@@ -13,7 +13,7 @@ import (
 
 // Artifacts holds a cell's built components by name. Upgrade versions have keys such as
 // "argo-rollouts@v1.9.2".
-type Parts map[string]toolchain.Artifact
+type Artifacts map[string]toolchain.Artifact
 
 // Components whose versions a cell cannot select.
 const (
@@ -25,60 +25,60 @@ const (
 
 // BuildRequests lists the components that a cell needs, in build order. Kubernetes is omitted for
 // container clusters, whose provider supplies a node image.
-func Requests(cell plan.Cell) []toolchain.Request {
+func BuildRequests(cell plan.Cell) []toolchain.Request {
 	var out []toolchain.Request
-	for _, w := range wanted(cell) {
+	for _, w := range buildTargets(cell) {
 		out = append(out, w.Request)
 	}
 	return out
 }
 
 // buildTarget is a component to build and its key in Artifacts.
-type want struct {
+type buildTarget struct {
 	part string
 	toolchain.Request
 }
 
-func wanted(cell plan.Cell) []want {
-	out := []want{{etcd, toolchain.Request{Component: etcd}}, {kwok, toolchain.Request{Component: kwok}}}
-	inPods := cluster.Offered(cell.Provider).Has(cluster.Kubelet)
+func buildTargets(cell plan.Cell) []buildTarget {
+	out := []buildTarget{{etcd, toolchain.Request{Component: etcd}}, {kwok, toolchain.Request{Component: kwok}}}
+	inPods := cluster.CapabilitiesOf(cell.Provider).Has(cluster.Kubelet)
 	if inPods {
 		out = nil
 	}
 	if _, mesh := cell.Versions[scenario.Istiod]; mesh || inPods {
-		out = append(out, want{trafficProgram, toolchain.Request{Component: trafficProgram}})
+		out = append(out, buildTarget{trafficProgram, toolchain.Request{Component: trafficProgram}})
 	}
 	for _, c := range toolchain.Catalogue() {
 		version, ok := cell.Versions[c.Name]
 		if !ok || inPods && c.Name == scenario.Kubernetes {
 			continue
 		}
-		for i, version := range append([]string{version}, cell.Later[c.Name]...) {
+		for i, version := range append([]string{version}, cell.UpgradeVersions[c.Name]...) {
 			part := c.Name
 			if i > 0 {
-				part = later(c.Name, version)
+				part = upgradeKey(c.Name, version)
 			}
 			dir, v := plan.SplitVersion(version)
-			out = append(out, want{part, toolchain.Request{Component: c.Name, Version: v, Dir: dir, Unedited: inPods}})
+			out = append(out, buildTarget{part, toolchain.Request{Component: c.Name, Version: v, Dir: dir, SkipEdits: inPods}})
 		}
 	}
 	return out
 }
 
-func later(component, version string) string { return component + "@" + version }
+func upgradeKey(component, version string) string { return component + "@" + version }
 
 // artifactKey returns the key in Artifacts for one version of a component.
-func partOf(cell plan.Cell, component, version string) string {
+func artifactKey(cell plan.Cell, component, version string) string {
 	if version == cell.Versions[component] {
 		return component
 	}
-	return later(component, version)
+	return upgradeKey(component, version)
 }
 
 // Build builds the components that a cell needs, or takes them from the cache.
-func (e *Engine) Build(ctx context.Context, cell plan.Cell) (Parts, error) {
-	parts := Parts{}
-	for _, w := range wanted(cell) {
+func (e *Engine) Build(ctx context.Context, cell plan.Cell) (Artifacts, error) {
+	parts := Artifacts{}
+	for _, w := range buildTargets(cell) {
 		a, err := e.Builder.Build(ctx, w.Request)
 		if err != nil {
 			return nil, err
@@ -89,7 +89,7 @@ func (e *Engine) Build(ctx context.Context, cell plan.Cell) (Parts, error) {
 }
 
 // Path returns the path of one of a component's binaries.
-func (p Parts) Path(component, program string) (string, error) {
+func (p Artifacts) Path(component, program string) (string, error) {
 	a, ok := p[component]
 	if !ok {
 		return "", fmt.Errorf("component %s was not built", component)
@@ -98,16 +98,16 @@ func (p Parts) Path(component, program string) (string, error) {
 }
 
 // Components describes the cell's components for the recording's header.
-func (p Parts) Components(cell plan.Cell) []recording.Component {
+func (p Artifacts) Components(cell plan.Cell) []recording.Component {
 	var out []recording.Component
-	for _, w := range wanted(cell) {
+	for _, w := range buildTargets(cell) {
 		a, ok := p[w.part]
 		if !ok {
 			continue
 		}
 		c := recording.Component{Name: a.Component, Version: a.Version, Base: a.Origin.Base, Source: a.Origin.Kind, Digests: map[string]string{}}
 		for _, b := range a.Binaries {
-			if p.ran(a.Component, b.Name) {
+			if p.isUsed(a.Component, b.Name) {
 				c.Digests[b.Name] = "sha256:" + b.SHA256
 			}
 		}
@@ -116,7 +116,7 @@ func (p Parts) Components(cell plan.Cell) []recording.Component {
 		}
 		out = append(out, c)
 	}
-	if cluster.Offered(cell.Provider).Has(cluster.Kubelet) {
+	if cluster.CapabilitiesOf(cell.Provider).Has(cluster.Kubelet) {
 		out = append(out, recording.Component{Name: scenario.Kubernetes, Version: cell.Versions[scenario.Kubernetes], Source: fromNodeImage})
 	}
 	return out
@@ -127,14 +127,14 @@ const fromNodeImage = "node image"
 
 // isUsed reports whether a component's binary runs. The controller manager of Kubernetes does not
 // if a separate version replaces it.
-func (p Parts) ran(component, program string) bool {
+func (p Artifacts) isUsed(component, program string) bool {
 	_, own := p[scenario.ControllerManager]
 	return !own || component != scenario.Kubernetes || program != scenario.ControllerManager
 }
 
 // versions returns each component's release for scripts and models. A source directory maps to the
 // release that it is based on.
-func (p Parts) versions(cell plan.Cell) map[string]string {
+func (p Artifacts) versions(cell plan.Cell) map[string]string {
 	h := recording.Header{Components: p.Components(cell)}
 	out := h.ModelVersions()
 	if _, ok := out[scenario.Kubernetes]; !ok {

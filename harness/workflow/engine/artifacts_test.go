@@ -25,13 +25,13 @@ func TestTheHeaderNamesTheProgramsThatRan(t *testing.T) {
 	kubernetes := artifact("kubernetes", "v1.37.2", "kube-apiserver", manager, "kube-scheduler")
 	for name, c := range map[string]struct {
 		versions map[string]string
-		parts    Parts
+		parts    Artifacts
 		want     string
 	}{
-		"one version of all": {map[string]string{"kubernetes": "v1.37.2"}, Parts{"kubernetes": kubernetes},
+		"one version of all": {map[string]string{"kubernetes": "v1.37.2"}, Artifacts{"kubernetes": kubernetes},
 			"kubernetes v1.37.2 [kube-apiserver kube-controller-manager kube-scheduler]"},
 		"a controller manager of its own": {map[string]string{"kubernetes": "v1.37.2", manager: "v1.36.3"},
-			Parts{"kubernetes": kubernetes, manager: artifact(manager, "v1.36.3", manager)},
+			Artifacts{"kubernetes": kubernetes, manager: artifact(manager, "v1.36.3", manager)},
 			"kubernetes v1.37.2 [kube-apiserver kube-scheduler], kube-controller-manager v1.36.3 [kube-controller-manager]"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -47,7 +47,7 @@ func TestTheHeaderNamesTheProgramsThatRan(t *testing.T) {
 	}
 }
 
-func TestWhatIsBuiltForACell(t *testing.T) {
+func TestBuildRequests(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		provider string
@@ -61,7 +61,7 @@ func TestWhatIsBuiltForACell(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var got []string
-			for _, r := range Requests(plan.Cell{Provider: c.provider, Versions: c.versions}) {
+			for _, r := range BuildRequests(plan.Cell{Provider: c.provider, Versions: c.versions}) {
 				got = append(got, r.Component+" "+r.Version)
 			}
 			if strings.Join(got, ", ") != c.want {

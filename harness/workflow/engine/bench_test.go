@@ -12,12 +12,12 @@ import (
 func BenchmarkJudge(b *testing.B) {
 	const rounds = 50
 	const dir = "../../../results/baselines/rollback-versions/rollback-window-argo-rollouts-v1.8.2-routing-services-1"
-	var took, heap measure.Numbers
+	var took, heap measure.Samples
 	for b.Loop() {
 		for range rounds {
-			grown := measure.Heap()
+			grown := measure.WatchHeap()
 			took.Time(func() {
-				run, err := engine.Judge(dir, engine.Prediction)
+				run, err := engine.Judge(dir, engine.PredictFromHeader)
 				if err != nil {
 					b.Fatal(err)
 				}
@@ -29,6 +29,6 @@ func BenchmarkJudge(b *testing.B) {
 		}
 	}
 	measure.HideTime(b)
-	took.Times(1000).Report(b, "judge_ms")
+	took.Scaled(1000).Report(b, "judge_ms")
 	heap.Report(b, "heap_MB")
 }

@@ -14,16 +14,16 @@ import (
 // clusterPool manages the clusters that runs share. It starts a cluster for the first run that
 // needs it and removes it when no pending run can use it, because a small machine cannot run two at
 // once.
-type clusters struct {
+type clusterPool struct {
 	mu     sync.Mutex
 	shared []*sharedCluster
 	// pending lists the announced cells that still have unfinished runs.
-	ahead     []expected
+	pending   []pendingCell
 	announced bool
 }
 
 // pendingCell is a cell and its number of unfinished runs.
-type expected struct {
+type pendingCell struct {
 	cell plan.Cell
 	runs int
 }
@@ -39,12 +39,12 @@ type sharedCluster struct {
 
 // expect announces upcoming runs, so that a cluster is removed as soon as none of them needs it.
 // Otherwise clusters are removed when another one starts, or on close.
-func (c *clusters) expect(cells []plan.Cell) {
+func (c *clusterPool) expect(cells []plan.Cell) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.announced = true
 	for _, cell := range cells {
-		c.ahead = append(c.ahead, expected{cell, cell.Repeat})
+		c.pending = append(c.pending, pendingCell{cell, cell.Repeat})
 	}
 }
 
@@ -56,8 +56,8 @@ type lease struct {
 
 // get returns a cluster for the cell, and starts one if none exists or the existing one has failed.
 // If the run that is starting the cluster is aborted, a waiting run starts it instead.
-func (c *clusters) get(ctx context.Context, cell plan.Cell, up func(context.Context) (cluster.Cluster, error)) (*lease, error) {
-	s := c.serving(cell)
+func (c *clusterPool) get(ctx context.Context, cell plan.Cell, up func(context.Context) (cluster.Cluster, error)) (*lease, error) {
+	s := c.acquire(cell)
 	got, err := c.running(ctx, s, up)
 	if err != nil {
 		c.release(s, false)
@@ -66,7 +66,7 @@ func (c *clusters) get(ctx context.Context, cell plan.Cell, up func(context.Cont
 	return &lease{got, s}, nil
 }
 
-func (c *clusters) running(ctx context.Context, s *sharedCluster, up func(context.Context) (cluster.Cluster, error)) (cluster.Cluster, error) {
+func (c *clusterPool) running(ctx context.Context, s *sharedCluster, up func(context.Context) (cluster.Cluster, error)) (cluster.Cluster, error) {
 	select {
 	case <-s.turn:
 		defer func() { s.turn <- struct{}{} }()
@@ -101,11 +101,11 @@ func ended(c cluster.Cluster) bool {
 }
 
 // acquire finds or adds a cluster entry for the cell and counts the caller as a user.
-func (c *clusters) serving(cell plan.Cell) *sharedCluster {
+func (c *clusterPool) acquire(cell plan.Cell) *sharedCluster {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, s := range c.shared {
-		if !s.retired && s.of.Serves(cell) {
+		if !s.retired && s.of.CanShareClusterWith(cell) {
 			s.users++
 			return s
 		}
@@ -116,7 +116,7 @@ func (c *clusters) serving(cell plan.Cell) *sharedCluster {
 	return s
 }
 
-func (c *clusters) release(s *sharedCluster, retire bool) {
+func (c *clusterPool) release(s *sharedCluster, retire bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s.users--
@@ -125,11 +125,11 @@ func (c *clusters) release(s *sharedCluster, retire bool) {
 
 // runFinished marks one run of the cell as finished and removes clusters that are no longer needed.
 // close retries failed removals.
-func (c *clusters) over(ctx context.Context, cell plan.Cell, say func(format string, args ...any)) {
+func (c *clusterPool) runFinished(ctx context.Context, cell plan.Cell, logf func(format string, args ...any)) {
 	c.mu.Lock()
-	if i := slices.IndexFunc(c.ahead, func(e expected) bool { return e.cell.Name == cell.Name }); i >= 0 {
-		if c.ahead[i].runs--; c.ahead[i].runs <= 0 {
-			c.ahead = slices.Delete(c.ahead, i, i+1)
+	if i := slices.IndexFunc(c.pending, func(e pendingCell) bool { return e.cell.Name == cell.Name }); i >= 0 {
+		if c.pending[i].runs--; c.pending[i].runs <= 0 {
+			c.pending = slices.Delete(c.pending, i, i+1)
 		}
 	}
 	announced := c.announced
@@ -137,23 +137,23 @@ func (c *clusters) over(ctx context.Context, cell plan.Cell, say func(format str
 	err := c.sweep(ctx, func(s *sharedCluster) bool {
 		gone := s.retired || announced && !c.needed(s)
 		if gone && s.cluster != nil {
-			say("removing the cluster")
+			logf("removing the cluster")
 		}
 		return gone
 	})
 	if err != nil {
-		say("will try again: %v", err)
+		logf("will try again: %v", err)
 	}
 }
 
 // needed reports whether a pending run can use the cluster.
-func (c *clusters) needed(s *sharedCluster) bool {
-	return !s.retired && slices.ContainsFunc(c.ahead, func(e expected) bool { return s.of.Serves(e.cell) })
+func (c *clusterPool) needed(s *sharedCluster) bool {
+	return !s.retired && slices.ContainsFunc(c.pending, func(e pendingCell) bool { return s.of.CanShareClusterWith(e.cell) })
 }
 
 // sweep removes the unused clusters for which goes returns true. It calls goes with the lock held.
 // A cluster that cannot be removed stays in the pool as retired.
-func (c *clusters) sweep(ctx context.Context, goes func(*sharedCluster) bool) error {
+func (c *clusterPool) sweep(ctx context.Context, goes func(*sharedCluster) bool) error {
 	c.mu.Lock()
 	var going []*sharedCluster
 	c.shared = slices.DeleteFunc(c.shared, func(s *sharedCluster) bool {
@@ -180,11 +180,11 @@ func (c *clusters) sweep(ctx context.Context, goes func(*sharedCluster) bool) er
 }
 
 // close removes all clusters. No run may be in progress.
-func (c *clusters) close(ctx context.Context) error {
+func (c *clusterPool) close(ctx context.Context) error {
 	return c.sweep(ctx, func(*sharedCluster) bool { return true })
 }
 
 // down removes a cluster. The error names what was left behind.
 func down(ctx context.Context, c cluster.Cluster) error {
-	return cluster.Left("cluster "+c.Name(), c.Down(ctx))
+	return cluster.WrapCleanupError("cluster "+c.Name(), c.Down(ctx))
 }

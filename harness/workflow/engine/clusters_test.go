@@ -22,13 +22,13 @@ import (
 )
 
 // fakeClusters records the starts and removals of fake clusters.
-type estate struct {
+type fakeClusters struct {
 	server *httptest.Server // a shared API server that rejects every request
 
 	mu     sync.Mutex
 	events []string
 	up     int
-	most   int // most clusters running at once
+	maxUp  int // most clusters running at once
 	logs   int // calls of CollectLogs
 	// upErr fails every start. downErr fails the next downFail removals.
 	upErr    error
@@ -37,34 +37,34 @@ type estate struct {
 	starting chan struct{} // if set, Up closes it and blocks until canceled
 }
 
-func newEstate(t *testing.T) *estate {
+func newFakeClusters(t *testing.T) *fakeClusters {
 	t.Helper()
-	f := &estate{server: httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusForbidden) }))}
+	f := &fakeClusters{server: httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusForbidden) }))}
 	t.Cleanup(f.server.Close)
 	return f
 }
 
-func (f *estate) note(format string, args ...any) {
+func (f *fakeClusters) note(format string, args ...any) {
 	f.events = append(f.events, fmt.Sprintf(format, args...))
 }
 
 // fakeCluster is a cluster without any processes.
-type hollow struct {
+type fakeCluster struct {
 	cluster.Cluster
-	fleet *estate
+	owner *fakeClusters
 	name  string
 	done  chan struct{}
 }
 
 // fakeProvider starts fake clusters of one Kubernetes version.
-type shipyard struct {
+type fakeProvider struct {
 	cluster.Provider
-	fleet   *estate
+	owner   *fakeClusters
 	version string
 }
 
-func (s *shipyard) Up(ctx context.Context, _ cluster.Options) (cluster.Cluster, error) {
-	f := s.fleet
+func (s *fakeProvider) Up(ctx context.Context, _ cluster.Options) (cluster.Cluster, error) {
+	f := s.owner
 	if f.starting != nil {
 		close(f.starting)
 		<-ctx.Done()
@@ -75,45 +75,45 @@ func (s *shipyard) Up(ctx context.Context, _ cluster.Options) (cluster.Cluster, 
 		return nil, f.upErr
 	}
 	f.up++
-	f.most = max(f.most, f.up)
+	f.maxUp = max(f.maxUp, f.up)
 	f.note("up %s", s.version)
-	return &hollow{fleet: f, name: s.version, done: make(chan struct{})}, nil
+	return &fakeCluster{owner: f, name: s.version, done: make(chan struct{})}, nil
 }
 
-func (h *hollow) Name() string                                { return h.name }
-func (h *hollow) Provider() string                            { return cluster.Embedded }
-func (h *hollow) Fidelity() string                            { return "" }
-func (h *hollow) Facts() cluster.Facts                        { return nil }
-func (h *hollow) Kubeconfig() string                          { return "" }
-func (h *hollow) RESTConfig() *rest.Config                    { return &rest.Config{Host: h.fleet.server.URL} }
-func (h *hollow) Done() <-chan struct{}                       { return h.done }
-func (h *hollow) Err() error                                  { return nil }
-func (h *hollow) LoadImages(context.Context, ...string) error { return nil }
-func (h *hollow) CollectLogs(context.Context, string) error {
-	h.fleet.mu.Lock()
-	defer h.fleet.mu.Unlock()
-	h.fleet.logs++
+func (h *fakeCluster) Name() string                                { return h.name }
+func (h *fakeCluster) Provider() string                            { return cluster.Embedded }
+func (h *fakeCluster) Fidelity() string                            { return "" }
+func (h *fakeCluster) Metadata() cluster.Metadata                  { return nil }
+func (h *fakeCluster) Kubeconfig() string                          { return "" }
+func (h *fakeCluster) RESTConfig() *rest.Config                    { return &rest.Config{Host: h.owner.server.URL} }
+func (h *fakeCluster) Done() <-chan struct{}                       { return h.done }
+func (h *fakeCluster) Err() error                                  { return nil }
+func (h *fakeCluster) LoadImages(context.Context, ...string) error { return nil }
+func (h *fakeCluster) CollectLogs(context.Context, string) error {
+	h.owner.mu.Lock()
+	defer h.owner.mu.Unlock()
+	h.owner.logs++
 	return nil
 }
-func (h *hollow) Down(context.Context) error {
-	h.fleet.mu.Lock()
-	defer h.fleet.mu.Unlock()
-	if h.fleet.downFail > 0 {
-		h.fleet.downFail--
-		h.fleet.note("cannot remove %s", h.name)
-		return h.fleet.downErr
+func (h *fakeCluster) Down(context.Context) error {
+	h.owner.mu.Lock()
+	defer h.owner.mu.Unlock()
+	if h.owner.downFail > 0 {
+		h.owner.downFail--
+		h.owner.note("cannot remove %s", h.name)
+		return h.owner.downErr
 	}
-	h.fleet.up--
-	h.fleet.note("down %s", h.name)
+	h.owner.up--
+	h.owner.note("down %s", h.name)
 	return nil
 }
 
-func (f *estate) engine(t *testing.T) *Engine {
+func (f *fakeClusters) engine(t *testing.T) *Engine {
 	t.Helper()
 	return &Engine{
 		Results: t.TempDir(), Clock: clock.RealClock{}, Progress: func(Progress) {},
-		Provider: func(c plan.Cell, _ Parts) (cluster.Provider, error) {
-			return &shipyard{fleet: f, version: c.Versions[scenario.Kubernetes]}, nil
+		Provider: func(c plan.Cell, _ Artifacts) (cluster.Provider, error) {
+			return &fakeProvider{owner: f, version: c.Versions[scenario.Kubernetes]}, nil
 		},
 	}
 }
@@ -138,7 +138,7 @@ func cellsOf(t *testing.T, drill string, o plan.Overrides, versions ...string) [
 	return out
 }
 
-func TestAClusterGoesWithTheLastRunThatCanUseIt(t *testing.T) {
+func TestClusterIsRemovedAfterLastRun(t *testing.T) {
 	t.Parallel()
 	const v1, v2 = "v1.34.2", "v1.37.2"
 	for name, c := range map[string]struct {
@@ -155,11 +155,11 @@ func TestAClusterGoesWithTheLastRunThatCanUseIt(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			f := newEstate(t)
+			f := newFakeClusters(t)
 			e := f.engine(t)
 			cells := cellsOf(t, "rolling-update", plan.Overrides{Repeat: 2}, c.versions...)
 			if c.announced {
-				e.Expect(cells)
+				e.AnnounceCells(cells)
 			}
 			for _, cell := range cells {
 				for n := range cell.Repeat {
@@ -168,8 +168,8 @@ func TestAClusterGoesWithTheLastRunThatCanUseIt(t *testing.T) {
 					}
 				}
 			}
-			if !slices.Equal(f.events, c.want) || f.most != c.most {
-				t.Errorf("%d at a time, %q\nwant %d, %q", f.most, f.events, c.most, c.want)
+			if !slices.Equal(f.events, c.want) || f.maxUp != c.most {
+				t.Errorf("%d at a time, %q\nwant %d, %q", f.maxUp, f.events, c.most, c.want)
 			}
 			if err := e.Close(t.Context()); err != nil || f.up != 0 {
 				t.Errorf("%d are left, %v", f.up, err)
@@ -178,12 +178,12 @@ func TestAClusterGoesWithTheLastRunThatCanUseIt(t *testing.T) {
 	}
 }
 
-func TestRunsSideBySideKeepTheirCluster(t *testing.T) {
+func TestConcurrentRunsKeepTheirCluster(t *testing.T) {
 	t.Parallel()
-	f := newEstate(t)
+	f := newFakeClusters(t)
 	e := f.engine(t)
 	cells := cellsOf(t, "rolling-update", plan.Overrides{Repeat: 2}, "v1.34.2", "v1.34.2", "v1.37.2", "v1.37.2")
-	e.Expect(cells)
+	e.AnnounceCells(cells)
 	var runs sync.WaitGroup
 	for _, cell := range cells {
 		for n := range cell.Repeat {
@@ -201,12 +201,12 @@ func TestRunsSideBySideKeepTheirCluster(t *testing.T) {
 	}
 }
 
-func TestWhatATearDownLeftIsTold(t *testing.T) {
+func TestTeardownLeftoversAreReported(t *testing.T) {
 	t.Parallel()
-	left := &cluster.LeftError{What: "cluster c", Err: errors.New("docker rm: no answer")}
+	left := &cluster.CleanupError{Resources: "cluster c", Err: errors.New("docker rm: no answer")}
 	t.Run("when the start fails", func(t *testing.T) {
 		t.Parallel()
-		f := newEstate(t)
+		f := newFakeClusters(t)
 		f.upErr = errors.Join(errors.New("not ready"), left)
 		out, err := f.engine(t).Run(t.Context(), cellsOf(t, "rolling-update", plan.Overrides{}, "v1.37.2")[0], nil, 1)
 		if err != nil || out.Cleanup == nil || out.Run.Verdict.Outcome != judge.Invalid {
@@ -215,7 +215,7 @@ func TestWhatATearDownLeftIsTold(t *testing.T) {
 	})
 	t.Run("when the start is interrupted", func(t *testing.T) {
 		t.Parallel()
-		f := newEstate(t)
+		f := newFakeClusters(t)
 		f.upErr, f.starting = errors.Join(errors.New("not ready"), left), make(chan struct{})
 		ctx, cancel := context.WithCancel(t.Context())
 		go func() { <-f.starting; cancel() }()
@@ -226,15 +226,15 @@ func TestWhatATearDownLeftIsTold(t *testing.T) {
 	})
 	t.Run("by Close alone, if a removal fails twice", func(t *testing.T) {
 		t.Parallel()
-		f := newEstate(t)
+		f := newFakeClusters(t)
 		f.downErr, f.downFail = errors.New("no answer"), 2
 		e := f.engine(t)
 		cells := cellsOf(t, "rolling-update", plan.Overrides{}, "v1.37.2")
-		e.Expect(cells)
+		e.AnnounceCells(cells)
 		if out, err := e.Run(t.Context(), cells[0], nil, 1); err != nil || out.Cleanup != nil {
 			t.Errorf("left %v, error %v", out.Cleanup, err)
 		}
-		if err := e.Close(t.Context()); cluster.LeftOf(err) == nil || !strings.Contains(err.Error(), "left: cluster v1.37.2, to be removed with `reckon clean`: no answer") {
+		if err := e.Close(t.Context()); cluster.AsCleanupError(err) == nil || !strings.Contains(err.Error(), "left: cluster v1.37.2, to be removed with `reckon clean`: no answer") {
 			t.Errorf("Close: %v", err)
 		}
 		if err := e.Close(t.Context()); err != nil {
@@ -245,12 +245,12 @@ func TestWhatATearDownLeftIsTold(t *testing.T) {
 
 // If a namespace cannot be deleted, for example because of a finalizer, the cluster is replaced and
 // no error is reported.
-func TestAClusterThatCannotBeVacatedServesNoFurtherRun(t *testing.T) {
+func TestClusterIsRetiredAfterFailedCleanup(t *testing.T) {
 	t.Parallel()
-	f := newEstate(t)
+	f := newFakeClusters(t)
 	e := f.engine(t)
 	cells := cellsOf(t, "single-replica-restart", plan.Overrides{Provider: cluster.Kind, Repeat: 2}, "v1.37.2")
-	e.Expect(cells)
+	e.AnnounceCells(cells)
 	for n := range 2 {
 		if out, err := e.Run(t.Context(), cells[0], nil, n+1); err != nil || out.Cleanup != nil {
 			t.Errorf("left %v, error %v", out.Cleanup, err)
@@ -266,25 +266,25 @@ func TestAClusterThatCannotBeVacatedServesNoFurtherRun(t *testing.T) {
 
 func TestAnInterruptedRunRemovesItsClusterWithoutEmptyingIt(t *testing.T) {
 	t.Parallel()
-	f := newEstate(t)
+	f := newFakeClusters(t)
 	e := f.engine(t)
 	ctx, cancel := context.WithCancel(t.Context())
-	var said []string
+	var messages []string
 	e.Progress = func(p Progress) {
-		said = append(said, p.Text)
+		messages = append(messages, p.Text)
 		cancel() // at the first progress message
 	}
 	cells := cellsOf(t, "single-replica-restart", plan.Overrides{Provider: cluster.Kind, Repeat: 2}, "v1.37.2")
-	e.Expect(cells)
+	e.AnnounceCells(cells)
 	if _, err := e.Run(ctx, cells[0], nil, 1); err == nil {
 		t.Error("it was interrupted, and says nothing")
 	}
-	if !slices.Contains(said, "removing the cluster") || f.up != 0 || f.logs != 0 {
-		t.Errorf("%d are up, logs were collected %d times; said %q", f.up, f.logs, said)
+	if !slices.Contains(messages, "removing the cluster") || f.up != 0 || f.logs != 0 {
+		t.Errorf("%d are up, logs were collected %d times; said %q", f.up, f.logs, messages)
 	}
-	for _, line := range said {
+	for _, line := range messages {
 		if strings.Contains(line, "no further run") {
-			t.Errorf("it was emptied all the same: %q", said)
+			t.Errorf("it was emptied all the same: %q", messages)
 		}
 	}
 }

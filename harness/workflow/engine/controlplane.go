@@ -23,19 +23,19 @@ import (
 type controlPlane struct {
 	istiods
 	*proxies
-	*pulse
+	*pushMonitor
 }
 
 var _ driver.ControlPlane = (*controlPlane)(nil)
 
-// istiods manages the istiod replicas. istio.Processes and istio.Deployment implement it.
+// istiods manages the istiod replicas. istio.ProcessSet and istio.ManagedDeployment implement it.
 type istiods interface {
-	driver.Replicas
+	driver.IstiodReplicas
 	Close(ctx context.Context) error
 }
 
 // scriptsIstiod reports whether the script controls istiod and its proxies.
-func (r *run) scripted() bool {
+func (r *run) scriptsIstiod() bool {
 	return slices.Contains(r.scenario.Needs(r.params), cluster.ScriptedMesh)
 }
 
@@ -67,32 +67,32 @@ const memoryInterval = 250 * time.Millisecond
 
 // observer returns an Observer that records replica events, samples each replica and passes the
 // Ready endpoints to ready.
-func (r *run) observer(fail context.CancelCauseFunc, rec *recorder.Recorder, pulse *pulse, ready func([]istio.Endpoint)) istio.Observer {
+func (r *run) observer(fail context.CancelCauseFunc, rec *recorder.Recorder, pulse *pushMonitor, ready func([]istio.Endpoint)) istio.Observer {
 	return istio.Observer{
-		Now:   rec.Now,
-		Event: func(e recording.Replica) { rec.Observe(recording.Fact{Replica: &e}) },
-		Ready: ready,
-		Began: func(ctx context.Context, replica string, metrics incluster.Endpoint, pid int) {
+		Now:     rec.Now,
+		OnEvent: func(e recording.Replica) { rec.Observe(recording.Record{Replica: &e}) },
+		OnReady: ready,
+		OnStart: func(ctx context.Context, replica string, metrics incluster.Endpoint, pid int) {
 			labels := map[string]string{"replica": replica}
-			go rec.Sample(ctx, pulse.watch(ctx, replica, recorder.Metrics(istio.Name+"/"+replica, sampleInterval, recorder.Page{
+			go rec.RunSampler(ctx, pulse.watch(ctx, replica, recorder.MetricsSampler(istio.Name+"/"+replica, sampleInterval, recorder.MetricsEndpoint{
 				URL: metrics.URL, HTTP: metrics.HTTP, Prefixes: istiodMetrics, Buckets: istiodBuckets, Labels: labels,
 			})))
 			if pid > 0 {
-				go rec.Sample(ctx, recorder.Memory("memory/"+replica, memoryInterval, pid, labels))
+				go rec.RunSampler(ctx, recorder.MemorySampler("memory/"+replica, memoryInterval, pid, labels))
 			}
 		},
-		Limited: func(ctx context.Context, replica string, read func() (cgroup.Stat, error)) {
-			machine(rec, runtime.NumCPU())
-			go rec.Sample(ctx, limitSampler(replica, read))
+		OnCPULimit: func(ctx context.Context, replica string, read func() (cgroup.Stat, error)) {
+			recordCPUCount(rec, runtime.NumCPU())
+			go rec.RunSampler(ctx, limitSampler(replica, read))
 		},
-		Sampled: func(s recording.Sample) { rec.Observe(recording.Fact{Sample: &s}) },
-		Fail:    func(err error) { fail(&partFault{istio.Name, err}) },
+		OnSample: func(s recording.Sample) { rec.Observe(recording.Record{Sample: &s}) },
+		Fail:     func(err error) { fail(&componentFault{istio.Name, err}) },
 	}
 }
 
 // recordCPUCount records the machine's number of CPUs.
-func machine(rec *recorder.Recorder, cpus int) {
-	rec.Observe(recording.Fact{Sample: &recording.Sample{Series: recording.MachineCPUs, Value: float64(cpus)}})
+func recordCPUCount(rec *recorder.Recorder, cpus int) {
+	rec.Observe(recording.Record{Sample: &recording.Sample{Series: recording.MachineCPUs, Value: float64(cpus)}})
 }
 
 // limitInterval equals the kernel's CFS period, so that each period's usage is visible.
@@ -111,8 +111,8 @@ func limitSampler(replica string, read func() (cgroup.Stat, error)) recorder.Sam
 			return recording.Sample{Series: name, Labels: labels, Value: value}
 		}
 		return []recording.Sample{
-			of(recording.CPUPeriods, float64(s.Periods)), of(recording.CPUThrottled, float64(s.Throttled)),
-			of(recording.CPULost, s.Lost.Seconds()), of(recording.CPUUse, s.Use.Seconds()),
+			of(recording.CPUPeriods, float64(s.Periods)), of(recording.CPUThrottledPeriods, float64(s.ThrottledPeriods)),
+			of(recording.CPUThrottledSeconds, s.ThrottledTime.Seconds()), of(recording.CPUUsageSeconds, s.Usage.Seconds()),
 		}, nil
 	}}
 }
@@ -122,7 +122,7 @@ func (r *run) istiodPart(version string) (string, error) {
 	if version == "" {
 		return scenario.Istiod, nil
 	}
-	part := partOf(r.cell, scenario.Istiod, version)
+	part := artifactKey(r.cell, scenario.Istiod, version)
 	if _, ok := r.parts[part]; !ok {
 		return "", fmt.Errorf("istiod %s is no version of this run", version)
 	}
@@ -131,15 +131,15 @@ func (r *run) istiodPart(version string) (string, error) {
 
 // connectionTracker tracks which proxies have started, which were admitted, and which replica each
 // is connected to.
-type census struct {
+type connectionTracker struct {
 	mu              sync.Mutex
 	begun, admitted map[string]bool
 	connected       map[string]string
-	waiting         []headcount
+	waiting         []connectionWaiter
 }
 
 // connectionWaiter waits for minimum numbers of started, admitted and connected proxies.
-type headcount struct {
+type connectionWaiter struct {
 	begun, admitted int
 	// connected is the number of proxies that must be connected to a replica listed in to.
 	connected int
@@ -147,34 +147,34 @@ type headcount struct {
 	reached   chan struct{}
 }
 
-func newCensus() *census {
-	return &census{begun: map[string]bool{}, admitted: map[string]bool{}, connected: map[string]string{}}
+func newConnectionTracker() *connectionTracker {
+	return &connectionTracker{begun: map[string]bool{}, admitted: map[string]bool{}, connected: map[string]string{}}
 }
 
 // observe updates the counts from a connection event.
-func (c *census) see(f recording.Fact) {
+func (c *connectionTracker) observe(f recording.Record) {
 	if f.Connection == nil {
 		return
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch f.Connection.Event {
-	case recording.Begun:
+	case recording.ProxyStarted:
 		c.begun[f.Connection.Proxy] = true
 	case recording.Connected:
 		c.admitted[f.Connection.Proxy] = true
 		c.connected[f.Connection.Proxy] = f.Connection.Replica
-	case recording.Closed, recording.Left:
+	case recording.Closed, recording.ProxyStopped:
 		delete(c.connected, f.Connection.Proxy)
 	default:
 		return
 	}
-	c.waiting = slices.DeleteFunc(c.waiting, c.tell)
+	c.waiting = slices.DeleteFunc(c.waiting, c.notifyIfReached)
 }
 
 // notifyIfReached wakes h and returns true if its counts are reached. The caller holds the lock.
-func (c *census) tell(h headcount) bool {
-	reached := len(c.begun) >= h.begun && len(c.admitted) >= h.admitted && (h.connected == 0 || c.at(h.to) >= h.connected)
+func (c *connectionTracker) notifyIfReached(h connectionWaiter) bool {
+	reached := len(c.begun) >= h.begun && len(c.admitted) >= h.admitted && (h.connected == 0 || c.countConnectedTo(h.to) >= h.connected)
 	if reached {
 		close(h.reached)
 	}
@@ -182,7 +182,7 @@ func (c *census) tell(h headcount) bool {
 }
 
 // countConnectedTo counts the proxies connected to any of replicas. The caller holds the lock.
-func (c *census) at(replicas []string) int {
+func (c *connectionTracker) countConnectedTo(replicas []string) int {
 	n := 0
 	for _, replica := range c.connected {
 		if slices.Contains(replicas, replica) {
@@ -194,21 +194,21 @@ func (c *census) at(replicas []string) int {
 
 // reached returns a channel that is closed once the given numbers of proxies have started and have
 // been admitted at least once.
-func (c *census) reached(begun, admitted int) <-chan struct{} {
-	return c.await(headcount{begun: begun, admitted: admitted})
+func (c *connectionTracker) reached(begun, admitted int) <-chan struct{} {
+	return c.await(connectionWaiter{begun: begun, admitted: admitted})
 }
 
 // reconnected returns a channel that is closed once the given number of proxies is connected to the
 // replicas listed in to.
-func (c *census) reconnected(proxies int, to []string) <-chan struct{} {
-	return c.await(headcount{connected: proxies, to: to})
+func (c *connectionTracker) reconnected(proxies int, to []string) <-chan struct{} {
+	return c.await(connectionWaiter{connected: proxies, to: to})
 }
 
-func (c *census) await(h headcount) <-chan struct{} {
+func (c *connectionTracker) await(h connectionWaiter) <-chan struct{} {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	h.reached = make(chan struct{})
-	if !c.tell(h) {
+	if !c.notifyIfReached(h) {
 		c.waiting = append(c.waiting, h)
 	}
 	return h.reached

@@ -43,7 +43,7 @@ func (r *run) newDisturber(ctx context.Context, fail context.CancelCauseFunc, re
 func (d *disturber) at(step string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for i, what := range d.run.engine.Disturb {
+	for i, what := range d.run.engine.Disturbances {
 		if what.Step == step && !d.begun[i] {
 			d.begun[i] = true
 			d.tasks.Go(func() { d.do(what) })
@@ -52,12 +52,12 @@ func (d *disturber) at(step string) {
 }
 
 func (d *disturber) do(what Disturbance) {
-	d.run.say("%s", what.Name)
+	d.run.progressf("%s", what.Name)
 	d.rec.StepBegin(what.Name)
 	err := what.Do(d.ctx, d.run.cluster)
 	d.rec.StepEnd(what.Name, err)
 	if err != nil && d.ctx.Err() == nil {
-		d.fail(&partFault{what.Name, err})
+		d.fail(&componentFault{what.Name, err})
 	}
 }
 
@@ -69,7 +69,7 @@ func (d *disturber) wait(scriptErr error) error {
 		return scriptErr
 	}
 	var errs []error
-	for i, what := range d.run.engine.Disturb {
+	for i, what := range d.run.engine.Disturbances {
 		if !d.begun[i] {
 			errs = append(errs, fmt.Errorf("%s: the script has no step %q", what.Name, what.Step))
 		}

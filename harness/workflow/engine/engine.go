@@ -37,28 +37,28 @@ type Engine struct {
 	Campaign string
 	Builder  *toolchain.Builder
 	// Provider returns the cluster provider for a cell; see package providers.
-	Provider func(cell plan.Cell, parts Parts) (cluster.Provider, error)
+	Provider func(cell plan.Cell, parts Artifacts) (cluster.Provider, error)
 	Clock    clock.WithTicker
 	// KeepCluster keeps a run's cluster up after recording, until the context ends. Run blocks
 	// meanwhile, because the controllers are child processes.
-	Keep bool
+	KeepCluster bool
 	// Disturbances are injected into every run's cluster while its script runs.
-	Disturb []Disturbance
+	Disturbances []Disturbance
 	// Pod identifies the pod that Reckon itself runs in, if any.
 	Pod string
 	// ReckonVersion is written to recording headers.
-	Reckon   string
-	Progress func(Progress)
+	ReckonVersion string
+	Progress      func(Progress)
 
-	clusters clusters
+	clusters clusterPool
 }
 
 // AnnounceCells declares the cells that will run, so that a shared cluster is removed after the
 // last run that can use it.
-func (e *Engine) Expect(cells []plan.Cell) { e.clusters.expect(cells) }
+func (e *Engine) AnnounceCells(cells []plan.Cell) { e.clusters.expect(cells) }
 
 // Close removes the shared clusters. Call it once, after all runs have finished. The error is a
-// *cluster.LeftError.
+// *cluster.CleanupError.
 func (e *Engine) Close(ctx context.Context) error { return e.clusters.close(ctx) }
 
 // Progress is one progress message of a run.
@@ -78,9 +78,9 @@ func (e *AbortError) Error() string { return "aborted: " + e.Cause.Error() }
 func (e *AbortError) Unwrap() error { return e.Cause }
 
 // RunResult is a finished run's directory and verdict.
-type Outcome struct {
+type RunResult struct {
 	Dir RunDir
-	Run report.Run
+	Run report.RunData
 	// Cleanup is set if the teardown left something behind.
 	Cleanup error
 }
@@ -88,7 +88,7 @@ type Outcome struct {
 // Run runs one repetition of a cell. If the environment fails, the fault is recorded and the
 // verdict is invalid. Run returns an error if there is no verdict at all, as after a bad plan, a
 // failed build or an abort.
-func (e *Engine) Run(ctx context.Context, cell plan.Cell, parts Parts, repetition int) (*Outcome, error) {
+func (e *Engine) Run(ctx context.Context, cell plan.Cell, parts Artifacts, repetition int) (*RunResult, error) {
 	s, params, err := cell.Load()
 	if err != nil {
 		return nil, err
@@ -97,33 +97,33 @@ func (e *Engine) Run(ctx context.Context, cell plan.Cell, parts Parts, repetitio
 	if err != nil {
 		return nil, err
 	}
-	r := &run{engine: e, cell: cell, parts: parts, scenario: s, params: params, dir: dir, repetition: repetition, seed: int64(rand.Uint32()), on: cluster.Offered(cell.Provider)}
-	r.site = r.newSite()
-	err = r.play(ctx)
-	e.clusters.over(context.WithoutCancel(ctx), cell, r.say)
-	out := &Outcome{Dir: dir, Cleanup: cleanupOf(err)}
+	r := &run{engine: e, cell: cell, parts: parts, scenario: s, params: params, dir: dir, repetition: repetition, seed: int64(rand.Uint32()), on: cluster.CapabilitiesOf(cell.Provider)}
+	r.runtime = r.newRuntime()
+	err = r.runOnCluster(ctx)
+	e.clusters.runFinished(context.WithoutCancel(ctx), cell, r.progressf)
+	out := &RunResult{Dir: dir, Cleanup: cleanupOf(err)}
 	switch {
 	case r.aborted != nil:
 		return out, &AbortError{r.aborted}
 	case err != nil && !errors.Is(err, ErrInvalid) && out.Cleanup == nil:
 		return out, err
 	}
-	if out.Run, err = Judge(dir, Prediction); err != nil {
-		return out, r.unjudged(out, err)
+	if out.Run, err = Judge(dir, PredictFromHeader); err != nil {
+		return out, r.markUnreadable(out, err)
 	}
 	if err := WriteReports(dir, out.Run); err != nil {
-		r.say("%s, and no report of it: %v", report.AnswersOf(out.Run.Verdict).Plain(), err)
+		r.progressf("%s, and no report of it: %v", report.Summarize(out.Run.Verdict).Plain(), err)
 		return out, err
 	}
-	r.say("%s: see %s", report.AnswersOf(out.Run.Verdict).Plain(), dir.File(HTMLFile))
+	r.progressf("%s: see %s", report.Summarize(out.Run.Verdict).Plain(), dir.File(HTMLFile))
 	return out, dir.LinkLatest()
 }
 
 // ImportRun judges a recording from another machine and stores it as a run of the cell.
-func (e *Engine) Adopt(cell plan.Cell, repetition int, recorded []byte) (*Outcome, error) {
-	run, err := judgeStream(bytes.NewReader(recorded), Prediction)
+func (e *Engine) ImportRun(cell plan.Cell, repetition int, recorded []byte) (*RunResult, error) {
+	run, err := judgeStream(bytes.NewReader(recorded), PredictFromHeader)
 	if err == nil {
-		err = IsOf(run, cell, repetition)
+		err = CheckIdentity(run, cell, repetition)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("its recording cannot be judged: %w", err)
@@ -135,11 +135,11 @@ func (e *Engine) Adopt(cell plan.Cell, repetition int, recorded []byte) (*Outcom
 	if err != nil {
 		return nil, err
 	}
-	return &Outcome{Dir: dir, Run: run}, errors.Join(WriteReports(dir, run), dir.LinkLatest())
+	return &RunResult{Dir: dir, Run: run}, errors.Join(WriteReports(dir, run), dir.LinkLatest())
 }
 
 // CheckIdentity returns an error unless run is the given repetition of the given cell.
-func IsOf(run report.Run, cell plan.Cell, repetition int) error {
+func CheckIdentity(run report.RunData, cell plan.Cell, repetition int) error {
 	if h := run.Header; h.Cell != cell.Name || h.Repetition != repetition {
 		return fmt.Errorf("it is run %d of %s, expected run %d of %s", h.Repetition, h.Cell, repetition, cell.Name)
 	}
@@ -148,19 +148,19 @@ func IsOf(run report.Run, cell plan.Cell, repetition int) error {
 
 // markUnreadable gives an invalid verdict to a run whose recording cannot be read, for example
 // because the disk filled up.
-func (r *run) unjudged(out *Outcome, cause error) error {
+func (r *run) markUnreadable(out *RunResult, cause error) error {
 	if r.fault != nil {
 		cause = fmt.Errorf("%w; and so %w", r.fault, cause)
 	}
-	v := judge.Unreadable(r.header(), cause.Error())
-	out.Run = report.Run{Header: r.header(), Verdict: v, Changed: changed(r.header())}
+	v := judge.UnreadableVerdict(r.header(), cause.Error())
+	out.Run = report.RunData{Header: r.header(), Verdict: v, Changed: changedParams(r.header())}
 	_ = WriteReports(out.Dir, out.Run) // return the verdict even if the disk is full
 	return nil
 }
 
 // cleanupOf returns the part of err that describes leftovers, or nil.
 func cleanupOf(err error) error {
-	if left := cluster.LeftOf(err); left != nil {
+	if left := cluster.AsCleanupError(err); left != nil {
 		return left
 	}
 	return nil // a nil *LeftError would be a non-nil error
@@ -170,7 +170,7 @@ func cleanupOf(err error) error {
 type run struct {
 	engine     *Engine
 	cell       plan.Cell
-	parts      Parts
+	parts      Artifacts
 	scenario   scenario.Scenario
 	params     any
 	dir        RunDir
@@ -181,7 +181,7 @@ type run struct {
 
 	// on holds the cluster's capabilities, and runtime runs the components.
 	on      cluster.Capabilities
-	site    site
+	runtime componentRuntime
 	cluster cluster.Cluster
 	// lease is nil unless the run uses a shared cluster.
 	lease *lease
@@ -194,12 +194,12 @@ type run struct {
 	aborted error
 }
 
-func (r *run) say(format string, args ...any) {
+func (r *run) progressf(format string, args ...any) {
 	r.engine.Progress(Progress{Cell: r.cell.Name, Repetition: r.repetition, Text: fmt.Sprintf(format, args...)})
 }
 
 // runOnCluster acquires a cluster, records the script on it and releases it.
-func (r *run) play(ctx context.Context) (err error) {
+func (r *run) runOnCluster(ctx context.Context) (err error) {
 	r.base = r.engine.Clock.Now()
 	provider, err := r.engine.Provider(r.cell, r.parts)
 	if err != nil {
@@ -209,10 +209,10 @@ func (r *run) play(ctx context.Context) (err error) {
 		r.aborted = context.Cause(ctx)
 		return r.invalidBeforeRecording(fmt.Errorf("starting the cluster: %w", err))
 	}
-	defer func() { err = errors.Join(err, r.leave(ctx)) }()
+	defer func() { err = errors.Join(err, r.releaseCluster(ctx)) }()
 	err = r.record(ctx)
-	if r.engine.Keep && r.aborted == nil {
-		r.say("the cluster stays up until Ctrl-C: export KUBECONFIG=%s", r.cluster.Kubeconfig())
+	if r.engine.KeepCluster && r.aborted == nil {
+		r.progressf("the cluster stays up until Ctrl-C: export KUBECONFIG=%s", r.cluster.Kubeconfig())
 		<-ctx.Done()
 	}
 	return err
@@ -221,13 +221,13 @@ func (r *run) play(ctx context.Context) (err error) {
 // up starts a dedicated cluster or leases a shared one.
 func (r *run) up(ctx context.Context, provider cluster.Provider) (cluster.Cluster, error) {
 	up := func(ctx context.Context) (cluster.Cluster, error) {
-		r.say("starting a cluster with Kubernetes %s", r.cell.Versions[scenario.Kubernetes])
+		r.progressf("starting a cluster with Kubernetes %s", r.cell.Versions[scenario.Kubernetes])
 		c, err := provider.Up(ctx, cluster.Options{Nodes: r.cell.Nodes, Labels: map[string]string{"run": string(r.dir)}, Logs: r.dir.File(LogDir)})
 		if err != nil {
 			return nil, err
 		}
-		if err := r.site.equip(ctx, c); err != nil {
-			return nil, r.giveUp(ctx, c, err)
+		if err := r.runtime.setUpCluster(ctx, c); err != nil {
+			return nil, r.discardCluster(ctx, c, err)
 		}
 		return c, nil
 	}
@@ -246,7 +246,7 @@ func (r *run) up(ctx context.Context, provider cluster.Provider) (cluster.Cluste
 // shares reports whether the run uses a shared cluster. A disturbance that is not marked Shared
 // prevents that.
 func (r *run) shares() bool {
-	return r.cell.SharesCluster && !slices.ContainsFunc(r.engine.Disturb, func(d Disturbance) bool { return !d.Shared })
+	return r.cell.SharesCluster && !slices.ContainsFunc(r.engine.Disturbances, func(d Disturbance) bool { return !d.Shared })
 }
 
 // ownNamespace is the drill's namespace on a dedicated cluster.
@@ -261,37 +261,37 @@ func (r *run) sharedNamespace() string {
 }
 
 // discardCluster saves the logs of a cluster whose setup failed, and removes it.
-func (r *run) giveUp(ctx context.Context, c cluster.Cluster, err error) error {
+func (r *run) discardCluster(ctx context.Context, c cluster.Cluster, err error) error {
 	r.cluster = c
 	return errors.Join(err, r.saveLogs(ctx), down(context.Background(), c))
 }
 
 // releaseCluster removes a dedicated cluster or releases a shared one. It saves the logs of a
 // shared cluster only if the run failed.
-func (r *run) leave(ctx context.Context) error {
+func (r *run) releaseCluster(ctx context.Context) error {
 	var logs error
 	if r.lease == nil || r.fault != nil {
 		logs = r.saveLogs(ctx)
 	}
 	if r.lease != nil {
-		r.engine.clusters.release(r.lease.of, !r.vacate(ctx))
+		r.engine.clusters.release(r.lease.of, !r.cleanSharedCluster(ctx))
 		return logs
 	}
-	r.say("removing the cluster")
+	r.progressf("removing the cluster")
 	return errors.Join(logs, down(context.Background(), r.cluster))
 }
 
 // cleanSharedCluster removes the run's objects and reports whether the cluster can be reused. It
 // does nothing after an abort, which usually ends all runs: removing the whole cluster is faster.
-func (r *run) vacate(ctx context.Context) bool {
+func (r *run) cleanSharedCluster(ctx context.Context) bool {
 	if ctx.Err() != nil {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
 	defer cancel()
-	err := r.site.leave(ctx)
+	err := r.runtime.cleanUp(ctx)
 	if err != nil && !ended(r.cluster) {
-		r.say("no further run gets the cluster: %v", err)
+		r.progressf("no further run gets the cluster: %v", err)
 	}
 	return err == nil
 }
@@ -337,7 +337,7 @@ func (r *run) invalidBeforeRecording(cause error) error {
 		return fmt.Errorf("%w: %w", ErrInvalid, errors.Join(cause, err))
 	}
 	at := r.engine.Clock.Since(r.base)
-	_ = w.Append(recording.Fact{T: int64(at), Fault: &recording.Fault{What: "environment", Detail: cause.Error()}})
+	_ = w.Append(recording.Record{T: int64(at), Fault: &recording.Fault{What: "environment", Detail: cause.Error()}})
 	return fmt.Errorf("%w: %w", ErrInvalid, errors.Join(cause, w.Close(int64(at))))
 }
 
@@ -346,14 +346,14 @@ func (r *run) header() recording.Header {
 		RunID: filepath.Base(string(r.dir)), Drill: r.cell.Drill, Cell: r.cell.Name, Repetition: r.repetition, Seed: r.seed,
 		Scenario: r.cell.Scenario, Params: r.cell.Params, Guards: r.cell.Guards,
 		Gate:       map[string]string{"claims": r.cell.Gate.Claims, "guards": r.cell.Gate.Guards},
-		Components: r.parts.Components(r.cell), Base: r.base, Reckon: r.engine.Reckon,
+		Components: r.parts.Components(r.cell), Base: r.base, Reckon: r.engine.ReckonVersion,
 		Cluster: recording.Cluster{Provider: r.cell.Provider},
 	}
 	if r.cluster != nil {
-		h.Cluster = recording.Cluster{Provider: r.cluster.Provider(), Fidelity: r.cluster.Fidelity(), Facts: r.cluster.Facts()}
+		h.Cluster = recording.Cluster{Provider: r.cluster.Provider(), Fidelity: r.cluster.Fidelity(), Facts: r.cluster.Metadata()}
 	}
 	if r.engine.Pod != "" {
-		facts := map[string]string{recording.RanIn: r.engine.Pod}
+		facts := map[string]string{recording.RanInKey: r.engine.Pod}
 		maps.Copy(facts, h.Cluster.Facts)
 		h.Cluster.Facts = facts
 	}
@@ -363,7 +363,7 @@ func (r *run) header() recording.Header {
 		}
 	}
 	for _, c := range r.on {
-		h.Cluster.Offers = append(h.Cluster.Offers, string(c))
+		h.Cluster.Capabilities = append(h.Cluster.Capabilities, string(c))
 	}
 	return h
 }

@@ -55,7 +55,7 @@ func scaleUp(ctx context.Context, c cluster.Cluster) error {
 		return err
 	}
 	_, err = client.Resource(v1alpha1.RolloutGVR).Namespace(drillNamespace).
-		Patch(ctx, runner.Name, types.MergePatchType, []byte(`{"spec":{"replicas":3}}`), metav1.PatchOptions{})
+		Patch(ctx, runner.RolloutName, types.MergePatchType, []byte(`{"spec":{"replicas":3}}`), metav1.PatchOptions{})
 	return err
 }
 
@@ -75,7 +75,7 @@ func losePod(ctx context.Context, c cluster.Cluster) error {
 
 // A frozen component cannot react to changes. A quiet period that is quiet only for that reason
 // must not pass, however short it is.
-func TestNothingMovesWhileAPartStandsStill(t *testing.T) {
+func TestFrozenComponentDoesNotPassQuietClaim(t *testing.T) {
 	t.Parallel()
 	for part, meddle := range map[string]func(context.Context, cluster.Cluster) error{
 		argorollouts.Name: scaleUp, cluster.APIServer: scaleUp, "etcd": scaleUp, cluster.ControllerManager: losePod,
@@ -83,14 +83,14 @@ func TestNothingMovesWhileAPartStandsStill(t *testing.T) {
 		for _, quiet := range []time.Duration{2 * time.Second, 10 * time.Second} {
 			t.Run(fmt.Sprintf("%s for %s", part, quiet), func(t *testing.T) {
 				if part != argorollouts.Name {
-					tier.Long.Need(t)
+					tier.Long.SkipUnlessEnabled(t)
 				}
 				if quiet > 2*time.Second {
-					tier.Wide.Need(t)
+					tier.Wide.SkipUnlessEnabled(t)
 				}
 				t.Parallel()
 				r := newRig(t, "quiet="+quiet.String())
-				r.Disturb = []engine.Disturbance{{Name: "freeze " + part, Step: runner.StepQuiet, Do: frozen(part, quiet+time.Second, meddle)}}
+				r.Disturbances = []engine.Disturbance{{Name: "freeze " + part, Step: runner.StepQuiet, Do: frozen(part, quiet+time.Second, meddle)}}
 				v := r.judged().Run.Verdict
 				if claim := claimOf(t, v, "quiet"); v.Outcome == judge.Pass || claim.Status == judge.Held {
 					t.Errorf("%s, and the claim is %s: %s", v.Outcome, claim.Status, claim.Observed)
@@ -100,11 +100,11 @@ func TestNothingMovesWhileAPartStandsStill(t *testing.T) {
 	}
 }
 
-func TestAPartThatStandsStillForGoodLeavesItOpen(t *testing.T) {
-	tier.Long.Need(t)
+func TestPermanentlyFrozenComponentIsInconclusive(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	r := newRig(t)
-	r.Disturb = []engine.Disturbance{{Name: "freeze", Step: runner.StepQuiet, Do: func(_ context.Context, c cluster.Cluster) error {
+	r.Disturbances = []engine.Disturbance{{Name: "freeze", Step: runner.StepQuiet, Do: func(_ context.Context, c cluster.Cluster) error {
 		return sendTo(c, cluster.ControllerManager, syscall.SIGSTOP)
 	}}}
 	v := r.judged().Run.Verdict
@@ -115,11 +115,11 @@ func TestAPartThatStandsStillForGoodLeavesItOpen(t *testing.T) {
 
 // The prediction holds even if a reconcile takes longer than the interval between pods becoming
 // ready.
-func TestAControllerThatHesitatesIsNoSurprise(t *testing.T) {
-	tier.Long.Need(t)
+func TestSlowControllerPasses(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	r := newRig(t, "replicas=3", "minPodsPerReplicaSet=2", "ramp=300ms")
-	r.Disturb = []engine.Disturbance{{Name: "hesitate", Step: rollouts.LegRollback, Do: func(ctx context.Context, c cluster.Cluster) error {
+	r.Disturbances = []engine.Disturbance{{Name: "hesitate", Step: rollouts.TitleRollback, Do: func(ctx context.Context, c cluster.Cluster) error {
 		if err := awaitSize(ctx, c, 2); err != nil {
 			return err
 		}

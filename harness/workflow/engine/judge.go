@@ -19,11 +19,11 @@ import (
 )
 
 // PredictFunc returns the prediction that a recording is judged against.
-type Predict func(h recording.Header) (judge.Prediction, error)
+type PredictFunc func(h recording.Header) (judge.Prediction, error)
 
 // recordedScenario returns a recording's scenario and parameters. Parameters that were added after
 // it was recorded get their defaults.
-func recorded(h recording.Header) (scenario.Scenario, any, error) {
+func recordedScenario(h recording.Header) (scenario.Scenario, any, error) {
 	s, err := scenarios.Recorded(h.Scenario)
 	if err != nil {
 		return nil, nil, fmt.Errorf("the recording is of an %w", err)
@@ -37,18 +37,18 @@ func recorded(h recording.Header) (scenario.Scenario, any, error) {
 
 // ToComparable converts a judged run for package compare, with its parameters in the current
 // format. It fails if the parameters cannot be decoded.
-func Comparable(r report.Run) (compare.Run, error) {
-	_, params, err := recorded(r.Header)
+func ToComparable(r report.RunData) (compare.JudgedRun, error) {
+	_, params, err := recordedScenario(r.Header)
 	if err != nil {
-		return compare.Run{}, err
+		return compare.JudgedRun{}, err
 	}
 	raw, err := json.Marshal(params)
-	return compare.Run{Header: r.Header, Verdict: r.Verdict, Prediction: r.Prediction, Set: r.Set, Params: raw}, err
+	return compare.JudgedRun{Header: r.Header, Verdict: r.Verdict, Prediction: r.Prediction, Set: r.Set, Params: raw}, err
 }
 
 // PredictFromHeader computes the current model's prediction from a recording's header.
-func Prediction(h recording.Header) (judge.Prediction, error) {
-	s, in, err := asked(h)
+func PredictFromHeader(h recording.Header) (judge.Prediction, error) {
+	s, in, err := modelInput(h)
 	if err != nil {
 		return judge.Prediction{}, err
 	}
@@ -56,69 +56,69 @@ func Prediction(h recording.Header) (judge.Prediction, error) {
 }
 
 // modelInput returns a recording's scenario and the input for its model.
-func asked(h recording.Header) (scenario.Scenario, scenario.Input, error) {
-	s, params, err := recorded(h)
+func modelInput(h recording.Header) (scenario.Scenario, scenario.Input, error) {
+	s, params, err := recordedScenario(h)
 	if err != nil {
 		return nil, scenario.Input{}, err
 	}
-	if err := scenario.CheckRecorded(params); err != nil {
+	if err := scenario.CheckRecordedBounds(params); err != nil {
 		return nil, scenario.Input{}, fmt.Errorf("parameters in the recording's header: %w", err)
 	}
-	on, err := cluster.Recorded(h.Cluster.Provider, h.Cluster.Offers)
+	on, err := cluster.ParseRecordedCapabilities(h.Cluster.Provider, h.Cluster.Capabilities)
 	if err != nil {
 		return nil, scenario.Input{}, fmt.Errorf("the cluster in the recording's header: %w", err)
 	}
-	return s, scenario.Input{Params: params, Versions: h.ModelVersions(), On: on, Guards: h.Guards}, nil
+	return s, scenario.Input{Params: params, Versions: h.ModelVersions(), Capabilities: on, Guards: h.Guards}, nil
 }
 
 // changedParams lists a recording's parameters that differ from the current defaults. It returns
 // nil if they cannot be decoded.
-func changed(h recording.Header) []string {
-	s, params, err := recorded(h)
+func changedParams(h recording.Header) []string {
+	s, params, err := recordedScenario(h)
 	if err != nil {
 		return nil
 	}
-	return scenario.Changed(s.Defaults(), params)
+	return scenario.ChangedParams(s.Defaults(), params)
 }
 
 // decisiveParams returns the parameters that can flip a guard's result.
-func turns(h recording.Header, now judge.Prediction) []judge.Turn {
-	s, in, err := asked(h)
+func decisiveParams(h recording.Header, now judge.Prediction) []judge.DecisiveParam {
+	s, in, err := modelInput(h)
 	if err != nil {
 		return nil
 	}
-	return scenario.Turns(s, in, now)
+	return scenario.FindDecisiveParams(s, in, now)
 }
 
 // Judge evaluates the recording in a run directory. Live runs get their verdict the same way, so
 // judging again gives identical output. It fails if the recording is truncated, edited or in the
 // wrong format, or if the model fails.
-func Judge(dir RunDir, predict Predict) (report.Run, error) {
+func Judge(dir RunDir, predict PredictFunc) (report.RunData, error) {
 	f, err := dir.openRecording()
 	if err != nil {
-		return report.Run{}, fmt.Errorf("no recording in %s: %w", dir, err)
+		return report.RunData{}, fmt.Errorf("no recording in %s: %w", dir, err)
 	}
 	defer f.Close()
 	run, err := judgeStream(f, predict)
 	if err != nil {
-		return report.Run{}, fmt.Errorf("%s: %w", dir.File(RecordingFile), err)
+		return report.RunData{}, fmt.Errorf("%s: %w", dir.File(RecordingFile), err)
 	}
 	return run, nil
 }
 
-func judgeStream(in io.Reader, predict Predict) (report.Run, error) {
+func judgeStream(in io.Reader, predict PredictFunc) (report.RunData, error) {
 	r, err := recording.NewReader(in)
 	if err != nil {
-		return report.Run{}, err
+		return report.RunData{}, err
 	}
 	defer r.Close()
 	prediction, err := predict(r.Header)
 	if err != nil {
-		return report.Run{}, err
+		return report.RunData{}, err
 	}
 	set, err := series.Read(r, prediction.Definitions)
 	if err != nil {
-		return report.Run{}, err
+		return report.RunData{}, err
 	}
 	if prediction.Computed != nil {
 		for _, computed := range prediction.Computed(set) {
@@ -128,17 +128,17 @@ func judgeStream(in io.Reader, predict Predict) (report.Run, error) {
 	gate := judge.Gate{Claims: r.Header.Gate["claims"], Guards: r.Header.Gate["guards"]}
 	verdict, err := judge.Judge(r.Header, prediction, set, gate)
 	if err != nil {
-		return report.Run{}, err
+		return report.RunData{}, err
 	}
-	return report.Run{
-		Header: r.Header, Verdict: verdict, Changed: changed(r.Header), Prediction: prediction, Set: set,
-		Turns: sync.OnceValue(func() []judge.Turn { return turns(r.Header, prediction) }), // both the HTML and the text report use it
+	return report.RunData{
+		Header: r.Header, Verdict: verdict, Changed: changedParams(r.Header), Prediction: prediction, Set: set,
+		DecisiveParams: sync.OnceValue(func() []judge.DecisiveParam { return decisiveParams(r.Header, prediction) }), // both the HTML and the text report use it
 	}, nil
 }
 
 // WriteReports atomically writes verdict.json, junit.xml and report.html. The verdict comes first,
 // so that it exists even if the disk fills up. A run with a verdict.json is finished.
-func WriteReports(dir RunDir, run report.Run) error {
+func WriteReports(dir RunDir, run report.RunData) error {
 	for _, file := range []struct {
 		name   string
 		render func(io.Writer) error

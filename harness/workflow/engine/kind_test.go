@@ -35,9 +35,9 @@ type kindRig struct {
 	*engine.Engine
 	t        *testing.T
 	cell     plan.Cell
-	parts    engine.Parts
+	parts    engine.Artifacts
 	provider *kind.Provider
-	said     *progress
+	messages *progress
 }
 
 // small configures a rollback that takes about a minute on a busy machine.
@@ -45,12 +45,12 @@ var small = []string{"replicas=3", "minPodsPerReplicaSet=1", "ramp=2s", "quiet=2
 
 func newKindRig(t *testing.T) *kindRig {
 	t.Helper()
-	tier.Kind(t)
+	tier.ReckonPathForKind(t)
 	b := &toolchain.Builder{}
-	r := &kindRig{t: t, said: &progress{}, provider: providers.Kind(providers.Means{Root: filepath.Join(t.TempDir(), "clusters"), Builder: b, NodeImage: "build", Progress: func(string) {}})}
+	r := &kindRig{t: t, messages: &progress{}, provider: providers.NewKind(providers.Config{Root: filepath.Join(t.TempDir(), "clusters"), Builder: b, NodeImage: "build", Progress: func(string) {}})}
 	r.Engine = &engine.Engine{
-		Results: t.TempDir(), Builder: b, Clock: clock.RealClock{}, Reckon: "test", Progress: r.said.add,
-		Provider: func(plan.Cell, engine.Parts) (cluster.Provider, error) { return r.provider, nil },
+		Results: t.TempDir(), Builder: b, Clock: clock.RealClock{}, ReckonVersion: "test", Progress: r.messages.add,
+		Provider: func(plan.Cell, engine.Artifacts) (cluster.Provider, error) { return r.provider, nil },
 	}
 	d, err := drills.Find("rollback-window")
 	if err != nil {
@@ -83,7 +83,7 @@ func (r *kindRig) nothingLeft(t *testing.T) {
 	}
 }
 
-func (r *kindRig) judged() *engine.Outcome {
+func (r *kindRig) judged() *engine.RunResult {
 	r.t.Helper()
 	out, err := r.Run(r.t.Context(), r.cell, r.parts, 1)
 	if err != nil {
@@ -110,7 +110,7 @@ func TestRunsOnRealPods(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := *r // the copy shares the engine's clusters
-			r.t, r.Disturb = t, nil
+			r.t, r.Disturbances = t, nil
 			c.play(t, &r)
 		})
 	}
@@ -121,7 +121,7 @@ func passes(t *testing.T, r *kindRig) {
 	if out.Run.Verdict.Outcome != judge.Pass {
 		t.Errorf("outcome %s", out.Run.Verdict.Outcome)
 	}
-	again, err := engine.Judge(out.Dir, engine.Prediction)
+	again, err := engine.Judge(out.Dir, engine.PredictFromHeader)
 	if err != nil || again.Verdict.Outcome != out.Run.Verdict.Outcome || !slices.EqualFunc(again.Verdict.Claims, out.Run.Verdict.Claims, sameClaim) {
 		t.Errorf("judged again: %v, %v", again.Verdict.Outcome, err)
 	}
@@ -143,8 +143,8 @@ func sameClaim(a, b judge.ClaimResult) bool {
 // disturb force-deletes the pods that match selector when the rollback starts. An empty namespace
 // means all namespaces.
 func (r *kindRig) disturb(name, namespace, selector string) {
-	r.Disturb = []engine.Disturbance{{
-		Name: name, Step: rollouts.LegRollback, Shared: true,
+	r.Disturbances = []engine.Disturbance{{
+		Name: name, Step: rollouts.TitleRollback, Shared: true,
 		Do: func(ctx context.Context, c cluster.Cluster) error { return deletePods(ctx, c, namespace, selector) },
 	}}
 }
@@ -201,11 +201,11 @@ func interrupted(t *testing.T, r *kindRig) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	why := errors.New("ctrl-c")
 	r.Progress = func(p engine.Progress) {
-		if p.Text == rollouts.LegUpgrade {
+		if p.Text == rollouts.TitleUpgrade {
 			time.AfterFunc(time.Second, func() { cancel(why) })
 		}
 	}
-	defer func() { r.Progress = r.said.add }()
+	defer func() { r.Progress = r.messages.add }()
 	_, err := r.Run(ctx, r.cell, r.parts, 1)
 	if aborted, ok := errors.AsType[*engine.AbortError](err); !ok || !errors.Is(aborted, why) {
 		t.Errorf("error %v", err)

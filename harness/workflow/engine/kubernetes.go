@@ -10,12 +10,12 @@ import (
 )
 
 // kubernetesUpgrader lets a script replace control plane components with other versions.
-type kubernetes struct {
+type kubernetesUpgrader struct {
 	run     *run
 	cluster cluster.ComponentReplacer
 }
 
-var _ driver.Kubernetes = (*kubernetes)(nil)
+var _ driver.Kubernetes = (*kubernetesUpgrader)(nil)
 
 // newKubernetes returns nil if the script does not upgrade Kubernetes.
 func (r *run) newKubernetes() (driver.Kubernetes, error) {
@@ -26,11 +26,11 @@ func (r *run) newKubernetes() (driver.Kubernetes, error) {
 	if !ok {
 		return nil, fmt.Errorf("provider %s cannot replace parts of the control plane", r.cell.Provider)
 	}
-	return &kubernetes{r, c}, nil
+	return &kubernetesUpgrader{r, c}, nil
 }
 
-func (k *kubernetes) Replace(ctx context.Context, part, version string) error {
-	binary, err := k.run.parts.Path(partOf(k.run.cell, scenario.Kubernetes, version), part)
+func (k *kubernetesUpgrader) Replace(ctx context.Context, part, version string) error {
+	binary, err := k.run.parts.Path(artifactKey(k.run.cell, scenario.Kubernetes, version), part)
 	if err != nil {
 		return err
 	}

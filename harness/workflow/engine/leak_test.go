@@ -25,7 +25,7 @@ import (
 // the tests and checks for leaked goroutines and open files.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == "fleet" {
-		os.Exit(playFleet(os.Args[2:]))
+		os.Exit(runProxies(os.Args[2:]))
 	}
 	klog.SetLogger(logr.Discard())
 	before := openFiles()
@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 }
 
 // runProxies does the same as `reckon-traffic fleet`.
-func playFleet(args []string) int {
+func runProxies(args []string) int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	var orders io.Reader = os.Stdin

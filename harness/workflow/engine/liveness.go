@@ -22,65 +22,65 @@ import (
 const (
 	// livenessObjectName names the ReplicationController used to probe the controller manager. No
 	// scenario uses that kind, and with zero replicas it creates no pods.
-	askedName = "reckon-sign-of-life"
+	livenessObjectName = "reckon-sign-of-life"
 	// livenessInterval is the time between probes. Quiet periods are extended by about this much.
-	askInterval = 500 * time.Millisecond
+	livenessInterval = 500 * time.Millisecond
 )
 
 // podPauseSampler produces no samples. Its ticks arrive late when Reckon's own pod is throttled or
 // paused. The interval is well below the kernel's 100 ms CPU quota period.
-var podRuns = recorder.Sampler{
+var podPauseSampler = recorder.Sampler{
 	Name: recording.PodSampler, Interval: 20 * time.Millisecond, Sample: func(context.Context) ([]recording.Sample, error) { return nil, nil },
 }
 
 // newManagerLivenessSampler returns a sampler that checks that the controller manager observes
 // changes to an object. That requires a working API server write and watch, an etcd commit and a
 // moving work queue.
-func managerLives(config *rest.Config, namespace string) (recorder.Sampler, error) {
+func newManagerLivenessSampler(config *rest.Config, namespace string) (recorder.Sampler, error) {
 	kube, err := clientset.NewForConfig(config)
 	if err != nil {
 		return recorder.Sampler{}, err
 	}
-	q := &questions{of: kube.CoreV1().ReplicationControllers(namespace)}
-	return recorder.Sampler{Name: cluster.ControllerManager, Interval: askInterval, Sample: q.ask}, nil
+	q := &livenessProbe{of: kube.CoreV1().ReplicationControllers(namespace)}
+	return recorder.Sampler{Name: cluster.ControllerManager, Interval: livenessInterval, Sample: q.probe}, nil
 }
 
 // livenessProbe repeatedly changes an object that the controller manager must observe.
-type questions struct {
-	of             typedcore.ReplicationControllerInterface
-	asked, answers int
-	observed       int64
+type livenessProbe struct {
+	of                 typedcore.ReplicationControllerInterface
+	sent, acknowledged int
+	observed           int64
 }
 
-var errUnanswered = errors.New("the controller manager has not observed a new object yet")
+var errNotObserved = errors.New("the controller manager has not observed a new object yet")
 
 // probe patches the object and returns a sample if an earlier change has been observed.
-func (q *questions) ask(ctx context.Context) ([]recording.Sample, error) {
-	if q.asked == 0 {
-		if _, err := q.of.Create(ctx, question(), metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
+func (q *livenessProbe) probe(ctx context.Context) ([]recording.Sample, error) {
+	if q.sent == 0 {
+		if _, err := q.of.Create(ctx, livenessObject(), metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
 			return nil, err
 		}
 	}
-	q.asked++
-	body := fmt.Appendf(nil, `{"spec":{"minReadySeconds":%d}}`, q.asked)
-	now, err := q.of.Patch(ctx, askedName, types.MergePatchType, body, metav1.PatchOptions{})
+	q.sent++
+	body := fmt.Appendf(nil, `{"spec":{"minReadySeconds":%d}}`, q.sent)
+	now, err := q.of.Patch(ctx, livenessObjectName, types.MergePatchType, body, metav1.PatchOptions{})
 	switch {
 	case err != nil:
 		return nil, err
 	case now.Status.ObservedGeneration == 0:
-		return nil, errUnanswered // keeps the script from starting before the first success
+		return nil, errNotObserved // keeps the script from starting before the first success
 	case now.Status.ObservedGeneration == q.observed:
 		return nil, nil
 	}
 	q.observed = now.Status.ObservedGeneration
-	q.answers++
-	return []recording.Sample{recorder.Sign(cluster.ControllerManager, q.answers)}, nil
+	q.acknowledged++
+	return []recording.Sample{recorder.Heartbeat(cluster.ControllerManager, q.acknowledged)}, nil
 }
 
-func question() *corev1.ReplicationController {
-	labels := map[string]string{"app": askedName}
+func livenessObject() *corev1.ReplicationController {
+	labels := map[string]string{"app": livenessObjectName}
 	return &corev1.ReplicationController{
-		ObjectMeta: metav1.ObjectMeta{Name: askedName},
+		ObjectMeta: metav1.ObjectMeta{Name: livenessObjectName},
 		Spec: corev1.ReplicationControllerSpec{
 			Replicas: new(int32(0)), Selector: labels,
 			Template: &corev1.PodTemplateSpec{

@@ -31,7 +31,7 @@ import (
 
 // meshScenario runs a script with istiod and proxies. It has no predictions.
 type meshScenario struct {
-	play func(ctx context.Context, st *driver.Stage) error
+	script func(ctx context.Context, st *driver.Driver) error
 }
 
 var _ scenario.Scenario = meshScenario{}
@@ -45,9 +45,9 @@ func (meshScenario) Components(cluster.Capabilities) []string             { retu
 func (meshScenario) Defaults() any                                        { return &struct{}{} }
 func (meshScenario) Check(any, map[string]string) error                   { return nil }
 func (meshScenario) Predict(scenario.Input) (p judge.Prediction, _ error) { return p, nil }
-func (meshScenario) Expected(any) time.Duration                           { return time.Minute }
-func (m meshScenario) Script(ctx context.Context, _ any, st *driver.Stage) error {
-	return m.play(ctx, st)
+func (meshScenario) ExpectedDuration(any) time.Duration                   { return time.Minute }
+func (m meshScenario) Script(ctx context.Context, _ any, st *driver.Driver) error {
+	return m.script(ctx, st)
 }
 
 // meshRun is one run of a script that is recorded but not judged.
@@ -55,10 +55,10 @@ type meshRun struct {
 	*run
 	t        *testing.T
 	clusters string
-	facts    []recording.Fact
+	records  []recording.Record
 }
 
-func newMeshRun(t *testing.T, provider string, play func(ctx context.Context, st *driver.Stage) error) *meshRun {
+func newMeshRun(t *testing.T, provider string, script func(ctx context.Context, st *driver.Driver) error) *meshRun {
 	t.Helper()
 	m := &meshRun{t: t, clusters: filepath.Join(t.TempDir(), "clusters")}
 	cell := plan.Cell{Name: "mesh", Drill: "mesh", Scenario: "mesh", Params: []byte("{}"), Provider: provider, Versions: map[string]string{}, Repeat: 1}
@@ -67,9 +67,9 @@ func newMeshRun(t *testing.T, provider string, play func(ctx context.Context, st
 			cell.Versions[c.Name] = c.Default
 		}
 	}
-	e := &Engine{Results: t.TempDir(), Builder: &toolchain.Builder{}, Clock: clock.RealClock{}, Reckon: "test", Progress: func(p Progress) { t.Log(p.Text) }}
-	e.Provider = func(_ plan.Cell, parts Parts) (cluster.Provider, error) {
-		return providers.New(provider, providers.Means{Root: m.clusters, Parts: parts, Builder: e.Builder, NodeImage: "build", Progress: func(step string) { t.Log(step) }})
+	e := &Engine{Results: t.TempDir(), Builder: &toolchain.Builder{}, Clock: clock.RealClock{}, ReckonVersion: "test", Progress: func(p Progress) { t.Log(p.Text) }}
+	e.Provider = func(_ plan.Cell, parts Artifacts) (cluster.Provider, error) {
+		return providers.New(provider, providers.Config{Root: m.clusters, Artifacts: parts, Builder: e.Builder, NodeImage: "build", Progress: func(step string) { t.Log(step) }})
 	}
 	parts, err := e.Build(t.Context(), cell)
 	if err != nil {
@@ -79,15 +79,15 @@ func newMeshRun(t *testing.T, provider string, play func(ctx context.Context, st
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.run = &run{engine: e, cell: cell, parts: parts, scenario: meshScenario{play}, params: &struct{}{}, dir: dir, repetition: 1, on: cluster.Offered(provider)}
-	m.site = m.newSite()
+	m.run = &run{engine: e, cell: cell, parts: parts, scenario: meshScenario{script}, params: &struct{}{}, dir: dir, repetition: 1, on: cluster.CapabilitiesOf(provider)}
+	m.runtime = m.newRuntime()
 	return m
 }
 
 // record runs the script, checks that no process is left, and reads the recording.
 func (m *meshRun) record(ctx context.Context) error {
 	m.t.Helper()
-	err := m.play(ctx)
+	err := m.runOnCluster(ctx)
 	strays, listErr := process.Marked(func(mark process.Mark) bool { return mark.Root == m.clusters })
 	if listErr != nil || len(strays) > 0 {
 		m.t.Errorf("processes left: %v, %v", strays, listErr)
@@ -110,14 +110,14 @@ func (m *meshRun) record(ctx context.Context) error {
 		if readErr != nil {
 			m.t.Fatal(errors.Join(err, readErr))
 		}
-		m.facts = append(m.facts, fact)
+		m.records = append(m.records, fact)
 	}
 }
 
 // replicaEvents returns each replica's events in order.
-func (m *meshRun) lives() map[string][]string {
+func (m *meshRun) replicaEvents() map[string][]string {
 	out := map[string][]string{}
-	for _, f := range m.facts {
+	for _, f := range m.records {
 		if f.Replica != nil {
 			out[f.Replica.Name] = append(out[f.Replica.Name], strings.TrimSpace(string(f.Replica.Event)+" "+f.Replica.How))
 			m.t.Logf("%8.3f s %s %s %s", time.Duration(f.Replica.AtNS).Seconds(), f.Replica.Name, f.Replica.Event, f.Replica.How)
@@ -130,7 +130,7 @@ func (m *meshRun) lives() map[string][]string {
 // it.
 func (m *meshRun) peak(series string) (peak float64, replicas int) {
 	last, names := map[string]float64{}, map[string]bool{}
-	for _, f := range m.facts {
+	for _, f := range m.records {
 		switch {
 		case f.Sample != nil && f.Sample.Series == series:
 			names[f.Sample.Labels["replica"]] = true
@@ -153,8 +153,8 @@ func (m *meshRun) peak(series string) (peak float64, replicas int) {
 
 func needsIstiod(t *testing.T) {
 	t.Helper()
-	tier.Long.Need(t)
-	tier.Binaries(t)
+	tier.Long.SkipUnlessEnabled(t)
+	tier.BinariesDir(t)
 }
 
 const (
@@ -164,16 +164,16 @@ const (
 )
 
 // loseOne returns a script that evicts one replica and then adds proxies.
-func loseOne(how component.Eviction) func(ctx context.Context, st *driver.Stage) error {
-	return func(ctx context.Context, st *driver.Stage) error {
+func loseOne(how component.Eviction) func(ctx context.Context, st *driver.Driver) error {
+	return func(ctx context.Context, st *driver.Driver) error {
 		mesh := st.ControlPlane
-		if err := mesh.Deploy(ctx, component.Istiod{Replicas: istiodReplicas, ConnectionAge: 30 * time.Second, RequestLimit: 100}); err != nil {
+		if err := mesh.Deploy(ctx, component.IstiodSpec{Replicas: istiodReplicas, ConnectionAge: 30 * time.Second, RequestLimit: 100}); err != nil {
 			return err
 		}
-		if err := mesh.Connect(ctx, driver.Fleet{Proxies: manyProxies, ConnectionAge: 30 * time.Second, Grace: 11 * time.Second}); err != nil {
+		if err := mesh.Connect(ctx, driver.ProxyConfig{Proxies: manyProxies, ConnectionAge: 30 * time.Second, Grace: 11 * time.Second}); err != nil {
 			return err
 		}
-		if err := st.Pass(ctx, 2*time.Second); err != nil { // allow some scrapes
+		if err := st.Sleep(ctx, 2*time.Second); err != nil { // allow some scrapes
 			return err
 		}
 		first := mesh.Replicas()[0]
@@ -186,7 +186,7 @@ func loseOne(how component.Eviction) func(ctx context.Context, st *driver.Stage)
 		if err := mesh.Grow(ctx, moreProxies, time.Second); err != nil {
 			return err
 		}
-		if err := st.Pass(ctx, 3*time.Second); err != nil { // let the last proxies connect and be scraped
+		if err := st.Sleep(ctx, 3*time.Second); err != nil { // let the last proxies connect and be scraped
 			return err
 		}
 		if slices.Contains(mesh.Replicas(), first) || len(mesh.Replicas()) != istiodReplicas {
@@ -200,7 +200,7 @@ func loseOne(how component.Eviction) func(ctx context.Context, st *driver.Stage)
 // the lost replica reconnected elsewhere. An empty lost means any replica.
 func (m *meshRun) wantConnections(lives map[string][]string, lost string) {
 	connected, again := map[string]string{}, 0
-	for _, f := range m.facts {
+	for _, f := range m.records {
 		if f.Fault != nil {
 			m.t.Errorf("a fault: %+v", f.Fault)
 		}
@@ -235,7 +235,7 @@ func (m *meshRun) wantSamples() {
 		}
 	}
 	rss := map[string]float64{}
-	for _, f := range m.facts {
+	for _, f := range m.records {
 		if f.Sample != nil && f.Sample.Series == "process_resident_memory_bytes" {
 			rss[f.Sample.Labels["replica"]] = f.Sample.Value / 1e6
 		}
@@ -251,13 +251,13 @@ func TestIstiodAsProcessesLosesAReplica(t *testing.T) {
 	} {
 		t.Run(by, func(t *testing.T) {
 			if by == "SIGSTOP" {
-				tier.Wide.Need(t) // differs only in how connections end
+				tier.Wide.SkipUnlessEnabled(t) // differs only in how connections end
 			}
-			m := newMeshRun(t, cluster.Embedded, loseOne(component.Eviction{By: by, ReplacedAfter: time.Second}))
+			m := newMeshRun(t, cluster.Embedded, loseOne(component.Eviction{Method: by, ReplacedAfter: time.Second}))
 			if err := m.record(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			lives := m.lives()
+			lives := m.replicaEvents()
 			if !slices.Equal(lives["istiod-0"], events) {
 				t.Errorf("istiod-0: %v, want %v", lives["istiod-0"], events)
 			}
@@ -273,39 +273,39 @@ func TestIstiodAsProcessesLosesAReplica(t *testing.T) {
 }
 
 // measureTwo measures the memory of one istiod, and of a second that takes over all its proxies.
-func measureTwo(ctx context.Context, st *driver.Stage) error {
+func measureTwo(ctx context.Context, st *driver.Driver) error {
 	mesh := st.ControlPlane
 	settle := func() error { return mesh.AwaitQuiet(ctx, 2*time.Second, time.Hour) }
-	if err := mesh.Deploy(ctx, component.Istiod{Replicas: 1, RequestLimit: 100, MemoryLimit: 1 << 30}); err != nil {
+	if err := mesh.Deploy(ctx, component.IstiodSpec{Replicas: 1, RequestLimit: 100, MemoryLimit: 1 << 30}); err != nil {
 		return err
 	}
-	if err := mesh.Connect(ctx, driver.Fleet{Proxies: manyProxies, Together: true, Over: time.Second}); err != nil {
+	if err := mesh.Connect(ctx, driver.ProxyConfig{Proxies: manyProxies, StartTogether: true, RampUp: time.Second}); err != nil {
 		return err
 	}
-	if err := errors.Join(settle(), mesh.Collect(ctx, "istiod-0", "before"), mesh.Scale(ctx, 2)); err != nil {
+	if err := errors.Join(settle(), mesh.CollectGarbage(ctx, "istiod-0", "before"), mesh.Scale(ctx, 2)); err != nil {
 		return err
 	}
 	if err := mesh.AwaitReady(ctx, 2, time.Hour); err != nil {
 		return err
 	}
-	if _, err := mesh.Evict(ctx, []string{"istiod-0"}, component.Eviction{By: "SIGKILL", ReplacedAfter: -1}); err != nil {
+	if _, err := mesh.Evict(ctx, []string{"istiod-0"}, component.Eviction{Method: "SIGKILL", ReplacedAfter: -1}); err != nil {
 		return err
 	}
 	if err := mesh.AwaitConnected(ctx, time.Hour); err != nil {
 		return err
 	}
-	return errors.Join(settle(), mesh.Collect(ctx, "istiod-1", "after"), mesh.Disconnect(ctx))
+	return errors.Join(settle(), mesh.CollectGarbage(ctx, "istiod-1", "after"), mesh.Disconnect(ctx))
 }
 
 func TestTheMemoryOfIstiodIsMeasured(t *testing.T) {
-	tier.Wide.Need(t)
+	tier.Wide.SkipUnlessEnabled(t)
 	needsIstiod(t)
 	m := newMeshRun(t, cluster.Embedded, measureTwo)
 	if err := m.record(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	at := map[string]string{}
-	for _, f := range m.facts {
+	for _, f := range m.records {
 		if s := f.Sample; s != nil && s.Series == recording.LiveHeap && s.Value > 1e6 {
 			at[s.Labels["replica"]] = s.Labels["at"]
 		}
@@ -319,7 +319,7 @@ func TestTheMemoryOfIstiodIsMeasured(t *testing.T) {
 		}
 	}
 	to := map[string]string{}
-	for _, f := range m.facts {
+	for _, f := range m.records {
 		if s := f.Sample; s != nil && s.Series == "go_gc_gomemlimit_bytes" && s.Value != 1<<30/10*9 {
 			t.Errorf("%s has a GOMEMLIMIT of %g", s.Labels["replica"], s.Value)
 		}
@@ -342,11 +342,11 @@ func TestAnInterruptEndsIstiodAndTheProxies(t *testing.T) {
 	needsIstiod(t)
 	why := errors.New("ctrl-c")
 	ctx, cancel := context.WithCancelCause(t.Context())
-	m := newMeshRun(t, cluster.Embedded, func(ctx context.Context, st *driver.Stage) error {
-		if err := st.ControlPlane.Deploy(ctx, component.Istiod{Replicas: 2}); err != nil {
+	m := newMeshRun(t, cluster.Embedded, func(ctx context.Context, st *driver.Driver) error {
+		if err := st.ControlPlane.Deploy(ctx, component.IstiodSpec{Replicas: 2}); err != nil {
 			return err
 		}
-		if err := st.ControlPlane.Connect(ctx, driver.Fleet{Proxies: manyProxies, Together: true}); err != nil {
+		if err := st.ControlPlane.Connect(ctx, driver.ProxyConfig{Proxies: manyProxies, StartTogether: true}); err != nil {
 			return err
 		}
 		cancel(why)
@@ -358,14 +358,14 @@ func TestAnInterruptEndsIstiodAndTheProxies(t *testing.T) {
 	}
 }
 
-func TestAFleetThatEndsByItselfMakesTheRunInvalid(t *testing.T) {
+func TestProxyCrashMakesRunInvalid(t *testing.T) {
 	needsIstiod(t)
 	var m *meshRun
-	m = newMeshRun(t, cluster.Embedded, func(ctx context.Context, st *driver.Stage) error {
-		if err := st.ControlPlane.Deploy(ctx, component.Istiod{Replicas: 1}); err != nil {
+	m = newMeshRun(t, cluster.Embedded, func(ctx context.Context, st *driver.Driver) error {
+		if err := st.ControlPlane.Deploy(ctx, component.IstiodSpec{Replicas: 1}); err != nil {
 			return err
 		}
-		if err := st.ControlPlane.Connect(ctx, driver.Fleet{Proxies: 3, Together: true}); err != nil {
+		if err := st.ControlPlane.Connect(ctx, driver.ProxyConfig{Proxies: 3, StartTogether: true}); err != nil {
 			return err
 		}
 		for _, p := range m.cluster.(cluster.Host).Supervisor().Running() {
@@ -385,18 +385,18 @@ func TestAFleetThatEndsByItselfMakesTheRunInvalid(t *testing.T) {
 
 // losePods evicts one replica, tries to evict all (the PDB refuses one), restarts them and adds
 // proxies.
-func losePods(ctx context.Context, st *driver.Stage) error {
-	mesh, spec := st.ControlPlane, component.Istiod{Replicas: istiodReplicas, ConnectionAge: 30 * time.Second, RequestLimit: 100}
+func losePods(ctx context.Context, st *driver.Driver) error {
+	mesh, spec := st.ControlPlane, component.IstiodSpec{Replicas: istiodReplicas, ConnectionAge: 30 * time.Second, RequestLimit: 100}
 	if err := mesh.Deploy(ctx, spec); err != nil {
 		return err
 	}
-	if err := mesh.Connect(ctx, driver.Fleet{Proxies: manyProxies, ConnectionAge: 30 * time.Second, Grace: 11 * time.Second}); err != nil {
+	if err := mesh.Connect(ctx, driver.ProxyConfig{Proxies: manyProxies, ConnectionAge: 30 * time.Second, Grace: 11 * time.Second}); err != nil {
 		return err
 	}
-	if err := st.Pass(ctx, 3*time.Second); err != nil { // allow some scrapes
+	if err := st.Sleep(ctx, 3*time.Second); err != nil { // allow some scrapes
 		return err
 	}
-	byAPI := component.Eviction{By: "eviction"}
+	byAPI := component.Eviction{Method: "eviction"}
 	if refused, err := mesh.Evict(ctx, mesh.Replicas()[:1], byAPI); err != nil || len(refused) > 0 {
 		return fmt.Errorf("one: refused %v: %w", refused, err)
 	}
@@ -422,20 +422,20 @@ func losePods(ctx context.Context, st *driver.Stage) error {
 	if err := mesh.Grow(ctx, moreProxies, time.Second); err != nil {
 		return err
 	}
-	if err := st.Pass(ctx, 5*time.Second); err != nil { // let the last proxies connect and be scraped
+	if err := st.Sleep(ctx, 5*time.Second); err != nil { // let the last proxies connect and be scraped
 		return err
 	}
 	return mesh.Disconnect(ctx)
 }
 
 func TestIstiodAsPodsIsEvictedAndRolled(t *testing.T) {
-	tier.Kind(t)
+	tier.ReckonPathForKind(t)
 	m := newMeshRun(t, cluster.Kind, losePods)
 	if err := m.record(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	evicted := 0
-	lives := m.lives()
+	lives := m.replicaEvents()
 	for _, events := range lives {
 		if slices.Contains(events, "unready eviction") {
 			evicted++

@@ -28,7 +28,7 @@ import (
 
 // podRuntime runs components as pods. Cluster-wide components are installed once. Each run gets its
 // own controller, which watches only the run's namespace.
-type podSite struct {
+type podRuntime struct {
 	run    *run
 	client *incluster.Client
 	images map[string]toolchain.Image // by component
@@ -39,7 +39,7 @@ type podSite struct {
 	logs     sync.WaitGroup
 }
 
-var _ site = (*podSite)(nil)
+var _ componentRuntime = (*podRuntime)(nil)
 
 // userOf returns the user ID for a component's pod, or false if it does not run as a pod.
 func userOf(component string) (string, bool) {
@@ -49,11 +49,11 @@ func userOf(component string) (string, bool) {
 }
 
 // clusterSetupTimeout is much longer than installing Istio takes on a busy machine.
-const equipTimeout = 4 * time.Minute
+const clusterSetupTimeout = 4 * time.Minute
 
 // setUpCluster loads the images and installs Istio and the CRDs.
-func (s *podSite) equip(ctx context.Context, c cluster.Cluster) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, equipTimeout, fmt.Errorf("not equipped within %s", equipTimeout))
+func (s *podRuntime) setUpCluster(ctx context.Context, c cluster.Cluster) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, clusterSetupTimeout, fmt.Errorf("not equipped within %s", clusterSetupTimeout))
 	defer cancel()
 	loader, ok := c.(cluster.ImageLoader)
 	if !ok {
@@ -66,7 +66,7 @@ func (s *podSite) equip(ctx context.Context, c cluster.Cluster) error {
 	for _, img := range s.images {
 		archives = append(archives, img.Path)
 	}
-	s.run.say("loading %d images", len(archives))
+	s.run.progressf("loading %d images", len(archives))
 	if err := loader.LoadImages(ctx, archives...); err != nil {
 		return err
 	}
@@ -79,11 +79,11 @@ func (s *podSite) equip(ctx context.Context, c cluster.Cluster) error {
 	return argorollouts.Install(ctx, c.RESTConfig(), s.run.parts[scenario.ArgoRollouts].Assets, argorollouts.WithoutIstio())
 }
 
-func (s *podSite) installIstio(ctx context.Context, c cluster.Cluster) error {
+func (s *podRuntime) installIstio(ctx context.Context, c cluster.Cluster) error {
 	if !s.run.has(scenario.Istiod) {
 		return nil
 	}
-	s.run.say("installing Istio %s", s.run.cell.Versions[scenario.Istiod])
+	s.run.progressf("installing Istio %s", s.run.cell.Versions[scenario.Istiod])
 	_, err := istio.Install(ctx, istio.Config{
 		REST: c.RESTConfig(), Assets: s.run.parts[scenario.Istiod].Assets, Image: s.images[scenario.Istiod].Ref,
 	})
@@ -92,7 +92,7 @@ func (s *podSite) installIstio(ctx context.Context, c cluster.Cluster) error {
 
 // load resolves the images of the cell's components once per run. Both setUpCluster and install
 // need them.
-func (s *podSite) load(ctx context.Context) error {
+func (s *podRuntime) load(ctx context.Context) error {
 	if s.images != nil {
 		return nil
 	}
@@ -111,7 +111,7 @@ func (s *podSite) load(ctx context.Context) error {
 	return nil
 }
 
-func (s *podSite) install(ctx context.Context) (err error) {
+func (s *podRuntime) install(ctx context.Context) (err error) {
 	if err := s.load(ctx); err != nil {
 		return err
 	}
@@ -120,24 +120,24 @@ func (s *podSite) install(ctx context.Context) (err error) {
 }
 
 // start begins monitoring istiod and starts the run's controller.
-func (s *podSite) start(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) error {
+func (s *podRuntime) start(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) error {
 	s.watching, s.stop = context.WithCancel(ctx)
 	if err := s.istiod(fail, rec); err != nil {
-		return &partFault{istio.Name, err}
+		return &componentFault{istio.Name, err}
 	}
 	if !s.run.has(scenario.ArgoRollouts) {
 		return nil
 	}
 	if err := s.controller(ctx, fail, rec); err != nil {
-		return &partFault{argorollouts.Name, err}
+		return &componentFault{argorollouts.Name, err}
 	}
 	return nil
 }
 
 // istiod hands control of istiod to the script if the scenario needs it. Otherwise it only monitors
 // istiod.
-func (s *podSite) istiod(fail context.CancelCauseFunc, rec *recorder.Recorder) (err error) {
-	if s.run.scripted() {
+func (s *podRuntime) istiod(fail context.CancelCauseFunc, rec *recorder.Recorder) (err error) {
+	if s.run.scriptsIstiod() {
 		s.mesh, err = s.controlPlane(fail, rec)
 		return err
 	}
@@ -145,7 +145,7 @@ func (s *podSite) istiod(fail context.CancelCauseFunc, rec *recorder.Recorder) (
 }
 
 // controlPlane returns a controlPlane for the installed istiod, with proxies in pods.
-func (s *podSite) controlPlane(fail context.CancelCauseFunc, rec *recorder.Recorder) (*controlPlane, error) {
+func (s *podRuntime) controlPlane(fail context.CancelCauseFunc, rec *recorder.Recorder) (*controlPlane, error) {
 	r := s.run
 	config := r.cluster.RESTConfig()
 	config.QPS = -1
@@ -168,14 +168,14 @@ func (s *podSite) controlPlane(fail context.CancelCauseFunc, rec *recorder.Recor
 			return ok
 		})
 	}}
-	pulse := newPulse(r.engine.Clock)
-	held, err := istio.Hold(s.watching, installed, istio.DeploymentConfig{
+	pulse := newPushMonitor(r.engine.Clock)
+	held, err := istio.ControlDeployment(s.watching, installed, istio.DeploymentConfig{
 		Kube: kube, Chart: s.chart, Metrics: installed.Metrics, Clock: r.engine.Clock, Observer: r.observer(fail, rec, pulse, func([]istio.Endpoint) {}),
 	})
 	if err != nil {
 		return nil, err
 	}
-	return &controlPlane{proxies: all, pulse: pulse, istiods: held}, nil
+	return &controlPlane{proxies: all, pushMonitor: pulse, istiods: held}, nil
 }
 
 // throttleInterval is half the interval at which kubelets read cgroups (10 s,
@@ -184,16 +184,16 @@ const throttleInterval = 5 * time.Second
 
 // sampleThrottling samples the total and throttled CFS periods (cpu.stat) of istiod's containers
 // from each kubelet.
-func (s *podSite) sampleThrottling(rec *recorder.Recorder) error {
+func (s *podRuntime) sampleThrottling(rec *recorder.Recorder) error {
 	nodes, err := s.client.Kube.CoreV1().Nodes().List(s.watching, metav1.ListOptions{})
 	if err != nil {
 		return err
 	}
 	for _, node := range nodes.Items {
-		machine(rec, int(node.Status.Capacity.Cpu().Value())) // all nodes share one host
+		recordCPUCount(rec, int(node.Status.Capacity.Cpu().Value())) // all nodes share one host
 		at := s.client.NodeEndpoint(node.Name, "metrics/cadvisor")
-		go rec.Sample(s.watching, recorder.Metrics("cgroups/"+node.Name, throttleInterval, recorder.Page{
-			URL: at.URL, HTTP: at.HTTP, Prefixes: []string{"container_cpu_cfs_", recording.CPUUse}, Only: map[string]string{"namespace": istio.Namespace},
+		go rec.RunSampler(s.watching, recorder.MetricsSampler("cgroups/"+node.Name, throttleInterval, recorder.MetricsEndpoint{
+			URL: at.URL, HTTP: at.HTTP, Prefixes: []string{"container_cpu_cfs_", recording.CPUUsageSeconds}, RequiredLabels: map[string]string{"namespace": istio.Namespace},
 			Labels: map[string]string{"node": node.Name},
 		}))
 	}
@@ -201,7 +201,7 @@ func (s *podSite) sampleThrottling(rec *recorder.Recorder) error {
 }
 
 // chart sets the charts and image of an istiod version in c. The image is on every node.
-func (s *podSite) chart(_ context.Context, version string, c *istio.Config) error {
+func (s *podRuntime) chart(_ context.Context, version string, c *istio.Config) error {
 	part, err := s.run.istiodPart(version)
 	if err != nil {
 		return err
@@ -212,7 +212,7 @@ func (s *podSite) chart(_ context.Context, version string, c *istio.Config) erro
 
 // watchIstiod records why an istiod pod ends. That does not fail the run: clients keep their
 // routes, and missed updates appear as a gap in the traffic records.
-func (s *podSite) watchIstiod(rec *recorder.Recorder) error {
+func (s *podRuntime) watchIstiod(rec *recorder.Recorder) error {
 	if !s.run.has(scenario.Istiod) {
 		return nil
 	}
@@ -223,14 +223,14 @@ func (s *podSite) watchIstiod(rec *recorder.Recorder) error {
 	if len(pods.Items) == 0 {
 		return errors.New("no istiod is there")
 	}
-	say := rec.LogLine(istio.Name)
+	logf := rec.LogLine(istio.Name)
 	for i := range pods.Items {
 		watch := s.client.WatchPod(s.watching, &pods.Items[i])
 		context.AfterFunc(s.watching, watch.Stop)
 		s.logs.Go(func() {
 			<-watch.Done()
 			if err := watch.Err(); err != nil {
-				say(err.Error())
+				logf(err.Error())
 			}
 		})
 	}
@@ -239,30 +239,30 @@ func (s *podSite) watchIstiod(rec *recorder.Recorder) error {
 
 // controllers returns the controller's namespace. It is separate from the recorded workload
 // namespace.
-func (s *podSite) controllers() string { return s.run.namespace + "-controller" }
+func (s *podRuntime) controllers() string { return s.run.namespace + "-controller" }
 
-func (s *podSite) controller(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) error {
+func (s *podRuntime) controller(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) error {
 	r := s.run
-	r.say("starting Argo Rollouts %s", r.cell.Versions[scenario.ArgoRollouts])
+	r.progressf("starting Argo Rollouts %s", r.cell.Versions[scenario.ArgoRollouts])
 	startCtx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	deployed, err := argorollouts.Deploy(startCtx, argorollouts.DeployConfig{
-		REST: r.cluster.RESTConfig(), Namespace: s.controllers(), Watch: r.namespace, Image: s.images[scenario.ArgoRollouts].Ref,
+		REST: r.cluster.RESTConfig(), Namespace: s.controllers(), WatchNamespace: r.namespace, Image: s.images[scenario.ArgoRollouts].Ref,
 		Assets: r.parts[scenario.ArgoRollouts].Assets, Version: r.parts.versions(r.cell)[scenario.ArgoRollouts],
 	})
 	if err != nil {
 		return err
 	}
-	context.AfterFunc(s.watching, deployed.Release)
+	context.AfterFunc(s.watching, deployed.StopWatching)
 	go watchPart(s.watching, fail, argorollouts.Name, deployed)
 	s.follow(fail, rec, argorollouts.Name, deployed.Log, func(string) bool { return true })
-	rec.AddSampler(rolloutsMetrics(recorder.Page{URL: deployed.Metrics.URL, HTTP: deployed.Metrics.HTTP}))
+	rec.AddSampler(rolloutsMetrics(recorder.MetricsEndpoint{URL: deployed.Metrics.URL, HTTP: deployed.Metrics.HTTP}))
 	return nil
 }
 
 // follow copies a container's log to a file until end is called, and records the lines for which
 // worth returns true.
-func (s *podSite) follow(fail context.CancelCauseFunc, rec *recorder.Recorder, component string, of incluster.Container, worth func(line string) bool) {
+func (s *podRuntime) follow(fail context.CancelCauseFunc, rec *recorder.Recorder, component string, of incluster.Container, worth func(line string) bool) {
 	line := rec.LogLine(component)
 	file, err := os.Create(filepath.Join(s.run.dir.File(LogDir), component+".log"))
 	if err != nil {
@@ -277,12 +277,12 @@ func (s *podSite) follow(fail context.CancelCauseFunc, rec *recorder.Recorder, c
 			_, _ = fmt.Fprintln(file, text)
 		})
 		if err != nil && s.watching.Err() == nil {
-			fail(&partFault{"log of " + component, err})
+			fail(&componentFault{"log of " + component, err})
 		}
 	})
 }
 
-func (s *podSite) end() {
+func (s *podRuntime) end() {
 	if s.stop != nil {
 		s.stop()
 	}
@@ -293,17 +293,17 @@ func (s *podSite) end() {
 }
 
 // configureDriver gives the script the workload image, the control plane and a load generator.
-func (s *podSite) furnish(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder, st *driver.Stage) {
+func (s *podRuntime) configureDriver(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder, st *driver.Driver) {
 	st.Image = s.images[trafficProgram].Ref
 	if s.mesh != nil {
 		st.ControlPlane = s.mesh
 	}
-	st.Traffic = &sender{run: s.run, client: s.client, image: st.Image, rec: rec, ctx: ctx, fail: fail}
+	st.Traffic = &trafficSender{run: s.run, client: s.client, image: st.Image, rec: rec, ctx: ctx, fail: fail}
 }
 
 // cleanUp deletes the run's namespaces and waits until they are gone, so that terminating pods do
 // not slow down the next run.
-func (s *podSite) leave(ctx context.Context) error {
+func (s *podRuntime) cleanUp(ctx context.Context) error {
 	if s.client == nil {
 		return nil
 	}
@@ -315,7 +315,7 @@ func (s *podSite) leave(ctx context.Context) error {
 		}
 	}
 	for _, name := range names {
-		err := wait.PollUntilContextCancel(ctx, goneInterval, true, func(ctx context.Context) (bool, error) {
+		err := wait.PollUntilContextCancel(ctx, deletionPollInterval, true, func(ctx context.Context) (bool, error) {
 			_, err := namespaces.Get(ctx, name, metav1.GetOptions{})
 			return apierrors.IsNotFound(err), nil
 		})
@@ -327,4 +327,4 @@ func (s *podSite) leave(ctx context.Context) error {
 }
 
 // deletionPollInterval is how often cleanUp checks whether a namespace is gone.
-const goneInterval = 200 * time.Millisecond
+const deletionPollInterval = 200 * time.Millisecond

@@ -11,7 +11,7 @@ import (
 	"reckon.dev/reckon/harness/infra/component/incluster"
 )
 
-func TestOneKubeProxyLeadsTheProxies(t *testing.T) {
+func TestKubeProxyIsFoundOnProxyNode(t *testing.T) {
 	t.Parallel()
 	pod := func(name, app string) *corev1.Pod {
 		return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: name, Labels: map[string]string{"k8s-app": app}}}

@@ -13,22 +13,22 @@ import (
 )
 
 // processRuntime runs components as local processes for a cluster with simulated pods.
-type processSite struct {
+type processRuntime struct {
 	run  *run
 	mesh *controlPlane // nil unless the script controls istiod
 	// releases is nil unless the script upgrades Argo Rollouts.
-	releases *releases
+	releases *rolloutsUpgrader
 }
 
-var _ site = (*processSite)(nil)
+var _ componentRuntime = (*processRuntime)(nil)
 
-func (*processSite) equip(context.Context, cluster.Cluster) error { return nil }
+func (*processRuntime) setUpCluster(context.Context, cluster.Cluster) error { return nil }
 
 // install applies the CRDs.
-func (s *processSite) install(ctx context.Context) error {
+func (s *processRuntime) install(ctx context.Context) error {
 	r := s.run
-	if r.scripted() {
-		r.say("installing the CRDs of Istio %s", r.cell.Versions[scenario.Istiod])
+	if r.scriptsIstiod() {
+		r.progressf("installing the CRDs of Istio %s", r.cell.Versions[scenario.Istiod])
 		if err := istio.InstallCRDs(ctx, r.cluster.RESTConfig(), r.parts[scenario.Istiod].Assets); err != nil {
 			return err
 		}
@@ -40,33 +40,33 @@ func (s *processSite) install(ctx context.Context) error {
 }
 
 // installRollouts applies the CRDs of a version.
-func (s *processSite) installRollouts(ctx context.Context, version string) error {
+func (s *processRuntime) installRollouts(ctx context.Context, version string) error {
 	r := s.run
-	r.say("installing the CRDs of Argo Rollouts %s", version)
-	return argorollouts.Install(ctx, r.cluster.RESTConfig(), r.parts[partOf(r.cell, scenario.ArgoRollouts, version)].Assets)
+	r.progressf("installing the CRDs of Argo Rollouts %s", version)
+	return argorollouts.Install(ctx, r.cluster.RESTConfig(), r.parts[artifactKey(r.cell, scenario.ArgoRollouts, version)].Assets)
 }
 
-func (s *processSite) start(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) error {
-	if s.run.scripted() {
+func (s *processRuntime) start(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) error {
+	if s.run.scriptsIstiod() {
 		var err error
 		if s.mesh, err = s.controlPlane(ctx, fail, rec); err != nil {
-			return &partFault{istio.Name, err}
+			return &componentFault{istio.Name, err}
 		}
 	}
 	if !s.run.has(scenario.ArgoRollouts) {
 		return nil
 	}
 	first := s.run.cell.Versions[scenario.ArgoRollouts]
-	if s.run.replaces() {
-		s.releases = &releases{site: s, rec: rec}
+	if s.run.upgradesRollouts() {
+		s.releases = &rolloutsUpgrader{runtime: s, rec: rec}
 		if err := s.releases.begin(ctx, fail, first); err != nil {
-			return &partFault{argorollouts.Name, err}
+			return &componentFault{argorollouts.Name, err}
 		}
 		return nil
 	}
-	controller, err := s.controller(ctx, rec, first, which{})
+	controller, err := s.controller(ctx, rec, first, controllerInstance{})
 	if err != nil {
-		return &partFault{argorollouts.Name, err}
+		return &componentFault{argorollouts.Name, err}
 	}
 	go watchPart(ctx, fail, argorollouts.Name, controller.Process)
 	rec.AddSampler(metricsOf(controller))
@@ -75,14 +75,14 @@ func (s *processSite) start(ctx context.Context, fail context.CancelCauseFunc, r
 
 // metricsOf returns a sampler for a controller's metrics.
 func metricsOf(c *argorollouts.Controller) recorder.Sampler {
-	return rolloutsMetrics(recorder.Page{URL: c.MetricsURL})
+	return rolloutsMetrics(recorder.MetricsEndpoint{URL: c.MetricsURL})
 }
 
 // rolloutsMetrics returns a sampler for a controller's metrics page. A response also proves that
 // the controller is alive.
-func rolloutsMetrics(page recorder.Page) recorder.Sampler {
+func rolloutsMetrics(page recorder.MetricsEndpoint) recorder.Sampler {
 	page.Prefixes = controllerMetrics
-	return recorder.Answers(argorollouts.Name, recorder.Metrics(argorollouts.Name, sampleInterval, page))
+	return recorder.WithHeartbeat(argorollouts.Name, recorder.MetricsSampler(argorollouts.Name, sampleInterval, page))
 }
 
 // controllerMetrics lists the prefixes of the controller metrics to sample.
@@ -90,26 +90,26 @@ var controllerMetrics = []string{"rollout", "controller_clientset", "workqueue_d
 
 // controllerInstance identifies one of several controllers. Use the zero value if there is only
 // one.
-type which struct {
+type controllerInstance struct {
 	number int
 	elects bool
 }
 
 // process returns the controller's number in recordings, or 0 without leader election.
-func (w which) process() int {
+func (w controllerInstance) process() int {
 	if !w.elects {
 		return 0
 	}
 	return w.number
 }
 
-func (s *processSite) controller(ctx context.Context, rec *recorder.Recorder, version string, w which) (*argorollouts.Controller, error) {
+func (s *processRuntime) controller(ctx context.Context, rec *recorder.Recorder, version string, w controllerInstance) (*argorollouts.Controller, error) {
 	r := s.run
 	host, err := s.host()
 	if err != nil {
 		return nil, err
 	}
-	binary, err := r.parts.Path(partOf(r.cell, scenario.ArgoRollouts, version), "rollouts-controller")
+	binary, err := r.parts.Path(artifactKey(r.cell, scenario.ArgoRollouts, version), "rollouts-controller")
 	if err != nil {
 		return nil, err
 	}
@@ -117,17 +117,17 @@ func (s *processSite) controller(ctx context.Context, rec *recorder.Recorder, ve
 	if err != nil {
 		return nil, err
 	}
-	r.say("starting Argo Rollouts %s", version)
+	r.progressf("starting Argo Rollouts %s", version)
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	return argorollouts.Start(ctx, host.Supervisor(), argorollouts.Config{
 		Binary: binary, Version: scenario.ModelVersion(version), Kubeconfig: r.cluster.Kubeconfig(),
-		LogDir: host.LogDir(), HealthPort: ports[0], MetricsPort: ports[1], Elect: w.elects, Number: w.process(),
+		LogDir: host.LogDir(), HealthPort: ports[0], MetricsPort: ports[1], LeaderElect: w.elects, Instance: w.process(),
 		OnLine: rec.LogLineOf(argorollouts.Name, w.process()), Clock: r.engine.Clock,
 	})
 }
 
-func (s *processSite) host() (cluster.Host, error) {
+func (s *processRuntime) host() (cluster.Host, error) {
 	if host, ok := s.run.cluster.(cluster.Host); ok {
 		return host, nil
 	}
@@ -136,7 +136,7 @@ func (s *processSite) host() (cluster.Host, error) {
 
 // controlPlane returns a controlPlane that runs istiod and the proxies as processes. It starts
 // nothing.
-func (s *processSite) controlPlane(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) (*controlPlane, error) {
+func (s *processRuntime) controlPlane(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) (*controlPlane, error) {
 	r := s.run
 	host, err := s.host()
 	if err != nil {
@@ -148,8 +148,8 @@ func (s *processSite) controlPlane(ctx context.Context, fail context.CancelCause
 	}
 	all, fleet := r.newProxies(ctx, fail, rec), &fleetProcess{host: host, binary: binary, fail: fail}
 	all.fleet = fleet
-	pulse := newPulse(r.engine.Clock)
-	return &controlPlane{proxies: all, pulse: pulse, istiods: istio.NewProcesses(istio.ProcessConfig{
+	pulse := newPushMonitor(r.engine.Clock)
+	return &controlPlane{proxies: all, pushMonitor: pulse, istiods: istio.NewProcessSet(istio.ProcessConfig{
 		Supervisor: host.Supervisor(), Ports: host.ReservePorts, Dir: host.LogDir(), Kubeconfig: r.cluster.Kubeconfig(), Clock: r.engine.Clock,
 		Binary: func(_ context.Context, version string) (string, error) {
 			part, err := r.istiodPart(version)
@@ -163,7 +163,7 @@ func (s *processSite) controlPlane(ctx context.Context, fail context.CancelCause
 }
 
 // end stops istiod and the proxies. Other processes stop with the cluster.
-func (s *processSite) end() {
+func (s *processRuntime) end() {
 	if s.releases != nil {
 		s.releases.unwatch()
 	}
@@ -175,7 +175,7 @@ func (s *processSite) end() {
 	_ = s.mesh.close(ctx) // the cluster's teardown stops or reports what remains
 }
 
-func (s *processSite) furnish(_ context.Context, _ context.CancelCauseFunc, _ *recorder.Recorder, st *driver.Stage) {
+func (s *processRuntime) configureDriver(_ context.Context, _ context.CancelCauseFunc, _ *recorder.Recorder, st *driver.Driver) {
 	if s.mesh != nil {
 		st.ControlPlane = s.mesh
 	}
@@ -185,4 +185,4 @@ func (s *processSite) furnish(_ context.Context, _ context.CancelCauseFunc, _ *r
 }
 
 // cleanUp does nothing, because simulated pods do not slow down the next run.
-func (*processSite) leave(context.Context) error { return nil }
+func (*processRuntime) cleanUp(context.Context) error { return nil }

@@ -10,7 +10,7 @@ import (
 // Prepare lets the provider check or fetch the prerequisites of a container cluster, such as its
 // node image. Call it before building or starting anything.
 func (e *Engine) Prepare(ctx context.Context, cell plan.Cell) error {
-	if !cluster.Offered(cell.Provider).Has(cluster.Kubelet) {
+	if !cluster.CapabilitiesOf(cell.Provider).Has(cluster.Kubelet) {
 		return nil // other clusters need only built binaries
 	}
 	provider, err := e.Provider(cell, nil)
@@ -18,7 +18,7 @@ func (e *Engine) Prepare(ctx context.Context, cell plan.Cell) error {
 		return err
 	}
 	if p, ok := provider.(cluster.Preparer); ok {
-		return p.Prepare(ctx)
+		return p.RunSetUp(ctx)
 	}
 	return nil
 }

@@ -30,7 +30,7 @@ const (
 	admissionLimit = 5 * time.Minute
 	beginLimit     = time.Minute
 	// commandTimeout limits how long the proxy process may take to read a command.
-	orderLimit = 2 * time.Second
+	commandTimeout = 2 * time.Second
 )
 
 // proxies manages a run's simulated proxies, which run in a process or in pods.
@@ -38,18 +38,18 @@ type proxies struct {
 	run *run
 	rec *recorder.Recorder
 	// ctx is the run's context, and fail cancels it.
-	ctx    context.Context
-	fail   context.CancelCauseFunc
-	census *census
-	fleet  fleet
-	spec   *driver.Fleet // nil while no proxies are running
-	total  int           // proxies requested so far
+	ctx     context.Context
+	fail    context.CancelCauseFunc
+	tracker *connectionTracker
+	fleet   proxyRunner
+	spec    *driver.ProxyConfig // nil while no proxies are running
+	total   int                 // proxies requested so far
 }
 
 // proxyRunner runs the program that simulates proxies.
-type fleet interface {
+type proxyRunner interface {
 	// start starts the program with args and makes w read its output.
-	start(ctx context.Context, args []string, w *witness) (*witness, error)
+	start(ctx context.Context, args []string, w *trafficReader) (*trafficReader, error)
 	// grow starts more proxies, numbered from total.
 	grow(ctx context.Context, total, more int, over time.Duration) error
 	// end stops all proxies and waits until their output is recorded.
@@ -59,16 +59,16 @@ type fleet interface {
 }
 
 func (r *run) newProxies(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) *proxies {
-	return &proxies{run: r, rec: rec, ctx: ctx, fail: fail, census: newCensus()}
+	return &proxies{run: r, rec: rec, ctx: ctx, fail: fail, tracker: newConnectionTracker()}
 }
 
 // newReader returns a reader that records and tracks the proxies' connection events.
-func (p *proxies) witness(client string) *witness {
-	w := p.run.newWitness(p.ctx, p.fail, client, func(f recording.Fact) {
+func (p *proxies) newReader(client string) *trafficReader {
+	w := p.run.newTrafficReader(p.ctx, p.fail, client, func(f recording.Record) {
 		p.rec.Observe(f)
-		p.census.see(f)
+		p.tracker.observe(f)
 	})
-	w.part, w.who = "proxies", "the fleet of proxies"
+	w.part, w.description = "proxies", "the fleet of proxies"
 	return w
 }
 
@@ -76,30 +76,30 @@ func (p *proxies) witness(client string) *witness {
 const fleetName = "fleet"
 
 // Connect starts the proxies and waits until istiod has admitted each of them.
-func (p *proxies) Connect(ctx context.Context, of driver.Fleet) error {
+func (p *proxies) Connect(ctx context.Context, of driver.ProxyConfig) error {
 	if p.spec != nil {
 		return errors.New("proxies are connected already")
 	}
 	args := []string{
 		"fleet", "-client=" + fleetName, "-cohort=" + fleetName, "-proxies=" + strconv.Itoa(of.Proxies),
-		"-together=" + strconv.FormatBool(of.Together), "-close-on-goaway=" + strconv.FormatBool(of.CloseOnGoAway),
+		"-together=" + strconv.FormatBool(of.StartTogether), "-close-on-goaway=" + strconv.FormatBool(of.CloseOnGoAway),
 		"-seed=" + strconv.FormatInt(p.run.seed, 10),
 	}
-	if of.Over > 0 {
-		args = append(args, "-over="+of.Over.String())
+	if of.RampUp > 0 {
+		args = append(args, "-over="+of.RampUp.String())
 	}
-	if !of.Together {
+	if !of.StartTogether {
 		args = append(args, "-age="+of.ConnectionAge.String(), "-grace="+of.Grace.String())
 	}
-	w, err := p.fleet.start(ctx, args, p.witness(fleetName))
+	w, err := p.fleet.start(ctx, args, p.newReader(fleetName))
 	if err != nil {
 		return err
 	}
 	p.spec, p.total = &of, of.Proxies
-	limit := of.Over + admissionLimit
+	limit := of.RampUp + admissionLimit
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("not every one of %d proxies was admitted within %s", of.Proxies, limit))
 	defer cancel()
-	return w.await(ctx, p.census.reached(p.total, p.total))
+	return w.await(ctx, p.tracker.reached(p.total, p.total))
 }
 
 // Grow adds proxies and returns when the last one has started.
@@ -117,7 +117,7 @@ func (p *proxies) Grow(ctx context.Context, more int, over time.Duration) error 
 	ctx, cancel := context.WithTimeoutCause(ctx, over+beginLimit, fmt.Errorf("not every one of %d more proxies began within %s", more, over+beginLimit))
 	defer cancel()
 	select {
-	case <-p.census.reached(p.total, 0):
+	case <-p.tracker.reached(p.total, 0):
 		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)
@@ -132,7 +132,7 @@ func (p *proxies) awaitConnected(ctx context.Context, to []string, limit time.Du
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, driver.ErrNotReached)
 	defer cancel()
 	select {
-	case <-p.census.reconnected(p.total, to):
+	case <-p.tracker.reconnected(p.total, to):
 		return nil
 	case <-ctx.Done():
 		if err := context.Cause(ctx); !errors.Is(err, driver.ErrNotReached) {
@@ -164,11 +164,11 @@ type fleetProcess struct {
 	binary string
 	fail   context.CancelCauseFunc
 
-	mu      sync.Mutex
-	ready   []istio.Endpoint
-	orders  *os.File // nil while the process is not running
-	process *process.Process
-	witness *witness
+	mu       sync.Mutex
+	ready    []istio.Endpoint
+	commands *os.File // nil while the process is not running
+	process  *process.Process
+	reader   *trafficReader
 }
 
 // setReady updates the replicas that new connections may use.
@@ -176,11 +176,11 @@ func (f *fleetProcess) setReady(all []istio.Endpoint) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.ready = all
-	if f.orders == nil {
+	if f.commands == nil {
 		return
 	}
-	if err := f.tell(f.readiness()); err != nil {
-		f.fail(&partFault{"proxies", err})
+	if err := f.sendCommand(f.readiness()); err != nil {
+		f.fail(&componentFault{"proxies", err})
 	}
 }
 
@@ -194,21 +194,21 @@ func (f *fleetProcess) readiness() map[string]any {
 }
 
 // sendCommand writes a command to the process's stdin. The caller holds the lock.
-func (f *fleetProcess) tell(order map[string]any) error {
+func (f *fleetProcess) sendCommand(order map[string]any) error {
 	line, err := json.Marshal(order)
 	if err != nil {
 		return err
 	}
-	if err := f.orders.SetWriteDeadline(time.Now().Add(orderLimit)); err != nil { // deadlines need the real clock
+	if err := f.commands.SetWriteDeadline(time.Now().Add(commandTimeout)); err != nil { // deadlines need the real clock
 		return err
 	}
-	if _, err := f.orders.Write(append(line, '\n')); err != nil && f.process.Running() { // the reader reports an exit
+	if _, err := f.commands.Write(append(line, '\n')); err != nil && f.process.Running() { // the reader reports an exit
 		return fmt.Errorf("the fleet of proxies does not read what it is told: %w", err)
 	}
 	return nil
 }
 
-func (f *fleetProcess) start(ctx context.Context, args []string, w *witness) (*witness, error) {
+func (f *fleetProcess) start(ctx context.Context, args []string, w *trafficReader) (*trafficReader, error) {
 	stdin, orders, err := os.Pipe()
 	if err != nil {
 		return nil, err
@@ -224,15 +224,15 @@ func (f *fleetProcess) start(ctx context.Context, args []string, w *witness) (*w
 	f.process, err = f.host.Supervisor().Start(ctx, process.Spec{
 		Name: "proxies", Path: f.binary, Args: args, LogPath: filepath.Join(f.host.LogDir(), "proxies.log"), Stdin: stdin, Stdout: stdout,
 		// Real proxies have their own CPUs. Six istiods starting on two cores would starve these.
-		Urgent: true,
+		HighPriority: true,
 	})
 	if err != nil {
 		return nil, errors.Join(err, orders.Close(), lines.Close())
 	}
-	w.why = f.ended
-	f.orders, f.witness = orders, w
+	w.exitReason = f.ended
+	f.commands, f.reader = orders, w
 	go w.read(lines)
-	return w, f.tell(f.readiness())
+	return w, f.sendCommand(f.readiness())
 }
 
 // ended waits for the process and returns its exit error.
@@ -244,29 +244,29 @@ func (f *fleetProcess) ended() error {
 func (f *fleetProcess) grow(_ context.Context, _, more int, over time.Duration) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.tell(map[string]any{"grow": more, "over": over.String()})
+	return f.sendCommand(map[string]any{"grow": more, "over": over.String()})
 }
 
 // closeInput closes the process's stdin and marks its exit as expected.
-func (f *fleetProcess) hangUp() {
+func (f *fleetProcess) closeInput() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	_ = f.orders.Close()
-	f.orders = nil
-	close(f.witness.stopping)
+	_ = f.commands.Close()
+	f.commands = nil
+	close(f.reader.stopping)
 }
 
 func (f *fleetProcess) end(ctx context.Context) error {
-	f.hangUp()
-	_ = f.process.Ask(syscall.SIGTERM)
-	err := f.witness.ended(ctx)
+	f.closeInput()
+	_ = f.process.RequestStop(syscall.SIGTERM)
+	err := f.reader.waitDone(ctx)
 	return errors.Join(err, f.process.Stop(ctx, endTime))
 }
 
 func (f *fleetProcess) kill(ctx context.Context) {
-	f.hangUp()
+	f.closeInput()
 	_ = f.process.Kill(ctx)
-	<-f.witness.done
+	<-f.reader.done
 }
 
 // fleetPods runs the proxies in pods of the run's namespace and adds a pod for each Grow call. All
@@ -279,11 +279,11 @@ type fleetPods struct {
 	follow func(of incluster.Container)
 
 	args []string
-	pods []*podWitness
+	pods []*podReader
 	node string
 }
 
-func (f *fleetPods) start(ctx context.Context, args []string, w *witness) (*witness, error) {
+func (f *fleetPods) start(ctx context.Context, args []string, w *trafficReader) (*trafficReader, error) {
 	f.args = append(args, "-istiod="+istio.XDSAddress(istio.Namespace), "-identify")
 	w, err := f.startPod(ctx, fleetName, f.args, w)
 	if err != nil {
@@ -318,7 +318,7 @@ func (f *fleetPods) kubeProxy(ctx context.Context) (incluster.Container, error) 
 	return incluster.Container{Namespace: metav1.NamespaceSystem, Pod: pods.Items[0].Name, Name: "kube-proxy"}, nil
 }
 
-func (f *fleetPods) startPod(ctx context.Context, name string, args []string, w *witness) (*witness, error) {
+func (f *fleetPods) startPod(ctx context.Context, name string, args []string, w *trafficReader) (*trafficReader, error) {
 	pod := f.proxies.run.clientPod("proxies-"+name, name, f.image, args)
 	pod.Spec.NodeName = f.node // later pods join the first pod's node
 	p, err := startPod(ctx, f.client, pod, w)
@@ -334,7 +334,7 @@ func (f *fleetPods) startPod(ctx context.Context, name string, args []string, w 
 func (f *fleetPods) grow(ctx context.Context, total, more int, over time.Duration) error {
 	name := fleetName + "-" + strconv.Itoa(len(f.pods))
 	args := append(f.args[:len(f.args):len(f.args)], "-client="+name, "-first="+strconv.Itoa(total), "-proxies="+strconv.Itoa(more), "-over="+over.String(), "-together=true")
-	_, err := f.startPod(ctx, name, args, f.proxies.witness(name))
+	_, err := f.startPod(ctx, name, args, f.proxies.newReader(name))
 	return err
 }
 

@@ -37,7 +37,7 @@ func (h fakeHost) LogDir() string                  { return h.dir }
 func (fakeHost) ReservePorts(int) ([]int, error)   { return nil, errors.New("none") }
 
 // proxyRig runs the test binary as the proxy process against two fake istiods.
-type fleetRig struct {
+type proxyRig struct {
 	*proxies
 	t     *testing.T
 	fleet *fleetProcess
@@ -48,9 +48,9 @@ type fleetRig struct {
 	failed error
 }
 
-func newFleetRig(t *testing.T) *fleetRig {
+func newProxyRig(t *testing.T) *proxyRig {
 	t.Helper()
-	g := &fleetRig{t: t, a: xdstest.NewIstiod("a", xdstest.Mesh{"x"}), b: xdstest.NewIstiod("b", xdstest.Mesh{"x"})}
+	g := &proxyRig{t: t, a: xdstest.NewIstiod("a", xdstest.Mesh{"x"}), b: xdstest.NewIstiod("b", xdstest.Mesh{"x"})}
 	for _, i := range []*xdstest.Istiod{g.a, g.b} {
 		on, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
@@ -84,36 +84,36 @@ func newFleetRig(t *testing.T) *fleetRig {
 	return g
 }
 
-func (g *fleetRig) fail(err error) {
+func (g *proxyRig) fail(err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.failed = errors.Join(g.failed, err)
 }
 
-func (g *fleetRig) failure() error {
+func (g *proxyRig) failure() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.failed
 }
 
 // awaits polls until the condition is true.
-func (g *fleetRig) awaits(what string, is func() bool) {
+func (g *proxyRig) awaits(what string, is func() bool) {
 	g.t.Helper()
 	await.Until(g.t, what, is)
 }
 
-func TestProxiesFollowWhoIsReady(t *testing.T) {
+func TestProxiesFollowReadyReplicas(t *testing.T) {
 	t.Parallel()
-	g := newFleetRig(t)
+	g := newProxyRig(t)
 	ctx := t.Context()
 	g.fleet.setReady(g.at)
-	if err := g.Connect(ctx, driver.Fleet{Proxies: 20, Together: true}); err != nil {
+	if err := g.Connect(ctx, driver.ProxyConfig{Proxies: 20, StartTogether: true}); err != nil {
 		t.Fatal(err)
 	}
-	if g.a.Open() == 0 || g.b.Open() == 0 || g.a.Open()+g.b.Open() != 20 {
-		t.Errorf("a has %d streams, b %d", g.a.Open(), g.b.Open())
+	if g.a.OpenStreams() == 0 || g.b.OpenStreams() == 0 || g.a.OpenStreams()+g.b.OpenStreams() != 20 {
+		t.Errorf("a has %d streams, b %d", g.a.OpenStreams(), g.b.OpenStreams())
 	}
-	if err := g.Connect(ctx, driver.Fleet{Proxies: 1, Together: true}); err == nil {
+	if err := g.Connect(ctx, driver.ProxyConfig{Proxies: 1, StartTogether: true}); err == nil {
 		t.Error("connected twice")
 	}
 	g.fleet.setReady(g.at[1:])
@@ -121,8 +121,8 @@ func TestProxiesFollowWhoIsReady(t *testing.T) {
 	if err := g.awaitConnected(ctx, []string{"b"}, time.Hour); err != nil {
 		t.Fatal(err)
 	}
-	if g.b.Open() != 20 {
-		t.Errorf("b has %d streams when all are connected to it", g.b.Open())
+	if g.b.OpenStreams() != 20 {
+		t.Errorf("b has %d streams when all are connected to it", g.b.OpenStreams())
 	}
 	if err := g.awaitConnected(ctx, []string{"a"}, time.Millisecond); !errors.Is(err, driver.ErrNotReached) {
 		t.Errorf("all are connected to a: %v", err)
@@ -130,31 +130,31 @@ func TestProxiesFollowWhoIsReady(t *testing.T) {
 	if err := g.Grow(ctx, 5, 100*time.Millisecond); err != nil {
 		t.Fatal(err)
 	}
-	g.awaits("five more are with b", func() bool { return g.b.Open() == 25 })
+	g.awaits("five more are with b", func() bool { return g.b.OpenStreams() == 25 })
 	if err := g.Disconnect(ctx); err != nil {
 		t.Error(err)
 	}
 	if err := g.Disconnect(ctx); err == nil {
 		t.Error("disconnected twice")
 	}
-	g.awaits("none is with b", func() bool { return g.b.Open() == 0 })
+	g.awaits("none is with b", func() bool { return g.b.OpenStreams() == 0 })
 	if err := g.failure(); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestProxiesDrawByTheSeedOfTheirRun(t *testing.T) {
+func TestProxiesUseRunSeed(t *testing.T) {
 	t.Parallel()
 	chosen := func(seed int64) map[string]string {
-		g := newFleetRig(t)
+		g := newProxyRig(t)
 		g.run.seed = seed
 		g.fleet.setReady(g.at)
-		if err := g.Connect(t.Context(), driver.Fleet{Proxies: 20, Together: true}); err != nil {
+		if err := g.Connect(t.Context(), driver.ProxyConfig{Proxies: 20, StartTogether: true}); err != nil {
 			t.Fatal(err)
 		}
-		g.census.mu.Lock()
-		out := maps.Clone(g.census.connected)
-		g.census.mu.Unlock()
+		g.tracker.mu.Lock()
+		out := maps.Clone(g.tracker.connected)
+		g.tracker.mu.Unlock()
 		if err := g.Disconnect(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -165,11 +165,11 @@ func TestProxiesDrawByTheSeedOfTheirRun(t *testing.T) {
 	}
 }
 
-func TestAFleetThatDiesIsAFault(t *testing.T) {
+func TestProxyCrashIsAFault(t *testing.T) {
 	t.Parallel()
-	g := newFleetRig(t)
+	g := newProxyRig(t)
 	g.fleet.setReady(g.at)
-	if err := g.Connect(t.Context(), driver.Fleet{Proxies: 3, Together: true}); err != nil {
+	if err := g.Connect(t.Context(), driver.ProxyConfig{Proxies: 3, StartTogether: true}); err != nil {
 		t.Fatal(err)
 	}
 	if err := g.fleet.process.Signal(syscall.SIGKILL); err != nil {
@@ -185,11 +185,11 @@ func TestAFleetThatDiesIsAFault(t *testing.T) {
 	g.abandon(t.Context())
 }
 
-func TestAFleetThatCannotBeIsConnectsError(t *testing.T) {
+func TestConnectReportsInvalidProxyConfig(t *testing.T) {
 	t.Parallel()
-	g := newFleetRig(t)
+	g := newProxyRig(t)
 	g.fleet.setReady(g.at)
-	err := g.Connect(t.Context(), driver.Fleet{Proxies: 3}) // invalid: needs Together or ConnectionAge
+	err := g.Connect(t.Context(), driver.ProxyConfig{Proxies: 3}) // invalid: needs Together or ConnectionAge
 	if err == nil || !strings.Contains(err.Error(), "ended too early") || !strings.Contains(err.Error(), "-age is 0s") {
 		t.Errorf("error %v", err)
 	}
@@ -197,11 +197,11 @@ func TestAFleetThatCannotBeIsConnectsError(t *testing.T) {
 }
 
 // Proxies that the script leaves running are killed when the run ends.
-func TestAFleetThatIsAbandonedEnds(t *testing.T) {
+func TestAbandonedProxiesAreKilled(t *testing.T) {
 	t.Parallel()
-	g := newFleetRig(t)
+	g := newProxyRig(t)
 	g.fleet.setReady(g.at)
-	if err := g.Connect(t.Context(), driver.Fleet{Proxies: 3, Together: true}); err != nil {
+	if err := g.Connect(t.Context(), driver.ProxyConfig{Proxies: 3, StartTogether: true}); err != nil {
 		t.Fatal(err)
 	}
 	g.abandon(t.Context())

@@ -20,49 +20,49 @@ import (
 const sentSeries = "pilot_xds_pushes"
 
 // pushMonitor uses sampled metrics to track how long each istiod replica has sent nothing.
-type pulse struct {
+type pushMonitor struct {
 	clock clock.PassiveClock
 
 	mu       sync.Mutex
-	replicas map[string]*silence
+	replicas map[string]*quietPeriod
 	changed  chan struct{}
 }
 
 // quietPeriod spans the samples in which a replica has sent nothing new.
-type silence struct{ from, to time.Time }
+type quietPeriod struct{ from, to time.Time }
 
-func newPulse(c clock.PassiveClock) *pulse {
-	return &pulse{clock: c, replicas: map[string]*silence{}, changed: make(chan struct{})}
+func newPushMonitor(c clock.PassiveClock) *pushMonitor {
+	return &pushMonitor{clock: c, replicas: map[string]*quietPeriod{}, changed: make(chan struct{})}
 }
 
 // watch wraps a replica's metrics sampler so that it also updates the monitor, until ctx ends.
-func (p *pulse) watch(ctx context.Context, replica string, s recorder.Sampler) recorder.Sampler {
+func (p *pushMonitor) watch(ctx context.Context, replica string, s recorder.Sampler) recorder.Sampler {
 	context.AfterFunc(ctx, func() { p.forget(replica) })
 	sample := s.Sample
 	s.Sample = func(of context.Context) ([]recording.Sample, error) {
 		begun := p.clock.Now()
 		out, err := sample(of)
 		if err == nil && ctx.Err() == nil {
-			p.look(replica, begun, slices.ContainsFunc(out, func(s recording.Sample) bool { return s.Series == sentSeries }))
+			p.observe(replica, begun, slices.ContainsFunc(out, func(s recording.Sample) bool { return s.Series == sentSeries }))
 		}
 		return out, err
 	}
 	return s
 }
 
-func (p *pulse) look(replica string, at time.Time, sent bool) {
+func (p *pushMonitor) observe(replica string, at time.Time, sent bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.replicas[replica]
 	if s == nil || sent {
-		s = &silence{from: at}
+		s = &quietPeriod{from: at}
 		p.replicas[replica] = s
 	}
 	s.to = at
 	p.wake()
 }
 
-func (p *pulse) forget(replica string) {
+func (p *pushMonitor) forget(replica string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.replicas, replica)
@@ -70,14 +70,14 @@ func (p *pulse) forget(replica string) {
 }
 
 // wake wakes all waiters. The caller holds the lock.
-func (p *pulse) wake() {
+func (p *pushMonitor) wake() {
 	close(p.changed)
 	p.changed = make(chan struct{})
 }
 
 // quiet reports whether there are replicas and none has sent anything for the duration long,
 // counted from since. The channel is closed when the result may have changed.
-func (p *pulse) quiet(since time.Time, long time.Duration) (bool, <-chan struct{}) {
+func (p *pushMonitor) quiet(since time.Time, long time.Duration) (bool, <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, s := range p.replicas {
@@ -93,7 +93,7 @@ func (p *pulse) quiet(since time.Time, long time.Duration) (bool, <-chan struct{
 }
 
 // AwaitQuiet waits, for at most limit, until no replica has sent anything for the duration long.
-func (p *pulse) AwaitQuiet(ctx context.Context, long, limit time.Duration) error {
+func (p *pushMonitor) AwaitQuiet(ctx context.Context, long, limit time.Duration) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, driver.ErrNotReached)
 	defer cancel()
 	since := p.clock.Now()

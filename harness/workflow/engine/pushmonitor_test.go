@@ -14,8 +14,8 @@ import (
 )
 
 // fakeSamplers feeds scripted samples to a pushMonitor with a fake clock.
-type looks struct {
-	*pulse
+type fakeSamplers struct {
+	*pushMonitor
 	t     *testing.T
 	clock *testingclock.FakePassiveClock
 	begin time.Time
@@ -24,18 +24,18 @@ type looks struct {
 	err   error
 }
 
-func newLooks(t *testing.T) *looks {
+func newFakeSamplers(t *testing.T) *fakeSamplers {
 	begin := time.Unix(0, 0)
 	c := testingclock.NewFakePassiveClock(begin)
-	return &looks{pulse: newPulse(c), t: t, clock: c, begin: begin, next: map[string]recorder.Sampler{}}
+	return &fakeSamplers{pushMonitor: newPushMonitor(c), t: t, clock: c, begin: begin, next: map[string]recorder.Sampler{}}
 }
 
-func (l *looks) begins(ctx context.Context, replica string) {
+func (l *fakeSamplers) begins(ctx context.Context, replica string) {
 	l.next[replica] = l.watch(ctx, replica, recorder.Sampler{Sample: func(context.Context) ([]recording.Sample, error) { return l.out, l.err }})
 }
 
 // at samples a replica at the given second, with the given error and series.
-func (l *looks) at(second int, replica string, err error, series ...string) {
+func (l *fakeSamplers) at(second int, replica string, err error, series ...string) {
 	l.clock.SetTime(l.begin.Add(time.Duration(second) * time.Second))
 	l.out, l.err = nil, err
 	for _, s := range series {
@@ -44,16 +44,16 @@ func (l *looks) at(second int, replica string, err error, series ...string) {
 	_, _ = l.next[replica].Sample(l.t.Context())
 }
 
-func (l *looks) want(what string, want bool, since, long int) {
+func (l *fakeSamplers) want(what string, want bool, since, long int) {
 	l.t.Helper()
 	if got, _ := l.quiet(l.begin.Add(time.Duration(since)*time.Second), time.Duration(long)*time.Second); got != want {
 		l.t.Errorf("%s: quiet for %d s since %d s is %t", what, long, since, got)
 	}
 }
 
-func TestQuietIsWhatLooksHaveShown(t *testing.T) {
+func TestQuietDependsOnSuccessfulSamples(t *testing.T) {
 	t.Parallel()
-	l := newLooks(t)
+	l := newFakeSamplers(t)
 	l.want("there is no istiod", false, 0, 0)
 	l.begins(t.Context(), "a")
 	l.at(0, "a", nil, "process_open_fds", sentSeries)
@@ -70,9 +70,9 @@ func TestQuietIsWhatLooksHaveShown(t *testing.T) {
 	l.want("and what was seen was", true, 3, 6)
 }
 
-func TestQuietIsOfAllReplicas(t *testing.T) {
+func TestQuietRequiresAllReplicas(t *testing.T) {
 	t.Parallel()
-	l := newLooks(t)
+	l := newFakeSamplers(t)
 	b, gone := context.WithCancel(t.Context())
 	l.begins(t.Context(), "a")
 	l.begins(b, "b")
@@ -88,7 +88,7 @@ func TestQuietIsOfAllReplicas(t *testing.T) {
 }
 
 // awaitForgotten waits until the monitor has dropped a replica whose context ended.
-func (l *looks) awaitForgotten(replica string) {
+func (l *fakeSamplers) awaitForgotten(replica string) {
 	for {
 		l.mu.Lock()
 		_, there := l.replicas[replica]
@@ -101,9 +101,9 @@ func (l *looks) awaitForgotten(replica string) {
 	}
 }
 
-func TestWhoWaitsForQuietIsToldThatItDoesNotCome(t *testing.T) {
+func TestAwaitQuietTimeoutAndCancel(t *testing.T) {
 	t.Parallel()
-	l := newLooks(t)
+	l := newFakeSamplers(t)
 	if err := l.AwaitQuiet(t.Context(), time.Second, time.Millisecond); !errors.Is(err, driver.ErrNotReached) {
 		t.Errorf("error %v", err)
 	}

@@ -29,7 +29,7 @@ import (
 )
 
 // workloadResources are recorded in every run.
-var workloads = []schema.GroupVersionResource{
+var workloadResources = []schema.GroupVersionResource{
 	{Group: "apps", Version: "v1", Resource: "deployments"},
 	{Group: "apps", Version: "v1", Resource: "replicasets"},
 	{Group: "apps", Version: "v1", Resource: "statefulsets"},
@@ -42,7 +42,7 @@ var workloads = []schema.GroupVersionResource{
 }
 
 // rolloutsResources are also recorded in runs with Argo Rollouts.
-var rollouts = []schema.GroupVersionResource{
+var rolloutsResources = []schema.GroupVersionResource{
 	v1alpha1.RolloutGVR,
 	v1alpha1.AnalysisRunGVR,
 	{Group: "networking.istio.io", Version: "v1alpha3", Resource: "virtualservices"},
@@ -50,12 +50,12 @@ var rollouts = []schema.GroupVersionResource{
 }
 
 // rolloutsUpgradeResources are also recorded in runs that upgrade Argo Rollouts.
-var upgraded = []schema.GroupVersionResource{
+var rolloutsUpgradeResources = []schema.GroupVersionResource{
 	{Group: "networking.k8s.io", Version: "v1", Resource: "ingresses"},
 }
 
 // kubernetesUpgradeResources are also recorded in runs that upgrade Kubernetes.
-var handedOver = []schema.GroupVersionResource{
+var kubernetesUpgradeResources = []schema.GroupVersionResource{
 	{Group: "apps", Version: "v1", Resource: "daemonsets"},
 	{Group: "batch", Version: "v1", Resource: "jobs"},
 	{Group: "batch", Version: "v1", Resource: "cronjobs"},
@@ -63,7 +63,7 @@ var handedOver = []schema.GroupVersionResource{
 
 // istiodResources are recorded in Istio's namespace if istiod runs as pods and the script controls
 // it.
-var meshes = []schema.GroupVersionResource{
+var istiodResources = []schema.GroupVersionResource{
 	{Group: "apps", Version: "v1", Resource: "deployments"},
 	{Version: "v1", Resource: "pods"},
 	{Group: "policy", Version: "v1", Resource: "poddisruptionbudgets"},
@@ -73,15 +73,15 @@ var meshes = []schema.GroupVersionResource{
 // resources returns the resources to record. It uses the run's namespace, or all namespaces for a
 // cluster-wide scenario. On a dedicated cluster, Events and Leases are recorded in all namespaces.
 func (r *run) resources() []recorder.Resource {
-	kinds := slices.Clone(workloads)
+	kinds := slices.Clone(workloadResources)
 	if r.has(scenario.ArgoRollouts) {
-		kinds = append(kinds, rollouts...)
+		kinds = append(kinds, rolloutsResources...)
 	}
-	if r.replaces() {
-		kinds = append(kinds, upgraded...)
+	if r.upgradesRollouts() {
+		kinds = append(kinds, rolloutsUpgradeResources...)
 	}
 	if r.upgrades(scenario.Kubernetes) {
-		kinds = append(kinds, handedOver...)
+		kinds = append(kinds, kubernetesUpgradeResources...)
 	}
 	namespace := r.namespace
 	if wide, ok := r.scenario.(scenario.Clusterwide); ok && wide.Clusterwide() {
@@ -91,8 +91,8 @@ func (r *run) resources() []recorder.Resource {
 	for _, gvr := range kinds {
 		out = append(out, recorder.Resource{GVR: gvr, Namespace: namespace})
 	}
-	if r.scripted() && r.on.Has(cluster.Kubelet) {
-		for _, gvr := range meshes {
+	if r.scriptsIstiod() && r.on.Has(cluster.Kubelet) {
+		for _, gvr := range istiodResources {
 			out = append(out, recorder.Resource{GVR: gvr, Namespace: istio.Namespace})
 		}
 	}
@@ -107,7 +107,7 @@ func (r *run) resources() []recorder.Resource {
 }
 
 // upgradesRollouts reports whether the script changes the version of Argo Rollouts.
-func (r *run) replaces() bool { return r.upgrades(scenario.ArgoRollouts) }
+func (r *run) upgradesRollouts() bool { return r.upgrades(scenario.ArgoRollouts) }
 
 // upgrades reports whether the script changes the version of a component.
 func (r *run) upgrades(component string) bool {
@@ -129,7 +129,7 @@ const (
 	collectTimeout = 30 * time.Second
 	sampleInterval = time.Second
 	// exitNoticeDelay is how long a process's exit may be noticed after the errors that it causes.
-	noticeTime = 500 * time.Millisecond
+	exitNoticeDelay = 500 * time.Millisecond
 )
 
 // record installs the components, records while the script runs, and closes the recording.
@@ -145,7 +145,7 @@ func (r *run) record(ctx context.Context) error {
 		r.fault = fmt.Errorf("the recording could not be written: %w", err)
 		return fmt.Errorf("%w: %w", ErrInvalid, r.fault)
 	}
-	playCtx, fail := context.WithCancelCause(ctx)
+	scriptCtx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	rec, err := recorder.New(recorder.Config{
 		Writer: w, REST: r.cluster.RESTConfig(), Resources: r.resources(), Clock: r.engine.Clock, Base: r.base,
@@ -155,25 +155,25 @@ func (r *run) record(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	playErr := r.perform(playCtx, fail, rec)
-	return r.close(ctx, playErr, rec, w, f)
+	scriptErr := r.execute(scriptCtx, fail, rec)
+	return r.close(ctx, scriptErr, rec, w, f)
 }
 
 // close finishes the recording and syncs it to disk, so that a verdict never exists without its
 // recording. Any error or abort that stopped the script is recorded as a fault.
-func (r *run) close(ctx context.Context, playErr error, rec *recorder.Recorder, w *recording.Writer, f *os.File) error {
-	if playErr != nil {
+func (r *run) close(ctx context.Context, scriptErr error, rec *recorder.Recorder, w *recording.Writer, f *os.File) error {
+	if scriptErr != nil {
 		if r.aborted = context.Cause(ctx); r.aborted != nil {
-			playErr = &partFault{"run", &AbortError{r.aborted}}
+			scriptErr = &componentFault{"run", &AbortError{r.aborted}}
 		}
-		r.fault = playErr
-		rec.Fault(r.faultOf(playErr))
+		r.fault = scriptErr
+		rec.RecordFault(r.faultOf(scriptErr))
 	}
 	stopCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
 	defer cancel()
 	stopErr := rec.Stop(stopCtx)
 	closeErr := w.Close(int64(rec.Now()))
-	if err := errors.Join(playErr, stopErr, closeErr, f.Sync()); err != nil {
+	if err := errors.Join(scriptErr, stopErr, closeErr, f.Sync()); err != nil {
 		if r.fault == nil {
 			r.fault = err
 		}
@@ -183,19 +183,19 @@ func (r *run) close(ctx context.Context, playErr error, rec *recorder.Recorder, 
 }
 
 // componentFault is an error with the name of the component that failed.
-type partFault struct {
+type componentFault struct {
 	part string
 	err  error
 }
 
-func (e *partFault) Error() string { return e.part + ": " + e.err.Error() }
-func (e *partFault) Unwrap() error { return e.err }
+func (e *componentFault) Error() string { return e.part + ": " + e.err.Error() }
+func (e *componentFault) Unwrap() error { return e.err }
 
 // faultOf returns the failed component and the error text. It rewrites log paths to the copies in
 // the run directory, because the cluster's logs are deleted.
 func (r *run) faultOf(err error) (what, detail string) {
 	what, detail = "run", err.Error()
-	if p, ok := errors.AsType[*partFault](err); ok {
+	if p, ok := errors.AsType[*componentFault](err); ok {
 		what, detail = p.part, p.err.Error()
 	}
 	if host, ok := r.cluster.(cluster.Host); ok {
@@ -205,33 +205,33 @@ func (r *run) faultOf(err error) (what, detail string) {
 }
 
 // execute starts the components and the recorder, and runs the script.
-func (r *run) perform(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) error {
+func (r *run) execute(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) error {
 	go watchPart(ctx, fail, "cluster", r.cluster)
 	if err := r.prepare(ctx); err != nil {
-		return r.cause(ctx, &partFault{"set-up", err})
+		return r.cause(ctx, &componentFault{"set-up", err})
 	}
-	defer r.site.end()
-	if err := r.site.start(ctx, fail, rec); err != nil {
+	defer r.runtime.end()
+	if err := r.runtime.start(ctx, fail, rec); err != nil {
 		return r.cause(ctx, err)
 	}
-	alive, err := managerLives(r.cluster.RESTConfig(), r.namespace)
+	alive, err := newManagerLivenessSampler(r.cluster.RESTConfig(), r.namespace)
 	if err != nil {
 		return err
 	}
 	rec.AddSampler(alive)
 	if r.engine.Pod != "" {
-		rec.AddSampler(podRuns)
+		rec.AddSampler(podPauseSampler)
 	}
 	if err := rec.Start(ctx); err != nil {
-		return r.cause(ctx, &partFault{"recorder", err})
+		return r.cause(ctx, &componentFault{"recorder", err})
 	}
 	if err := r.script(ctx, fail, rec); err != nil {
-		return r.cause(ctx, &partFault{"script", err})
+		return r.cause(ctx, &componentFault{"script", err})
 	}
 	syncCtx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
 	if err := rec.Sync(syncCtx); err != nil {
-		return r.cause(ctx, &partFault{"recorder", fmt.Errorf("the end of the run was not seen by every watch: %w", err)})
+		return r.cause(ctx, &componentFault{"recorder", fmt.Errorf("the end of the run was not seen by every watch: %w", err)})
 	}
 	return context.Cause(ctx)
 }
@@ -242,7 +242,7 @@ func (r *run) cause(ctx context.Context, err error) error {
 	select {
 	case <-ctx.Done():
 		return context.Cause(ctx)
-	case <-r.engine.Clock.After(noticeTime):
+	case <-r.engine.Clock.After(exitNoticeDelay):
 		return err
 	}
 }
@@ -251,7 +251,7 @@ func (r *run) cause(ctx context.Context, err error) error {
 func (r *run) prepare(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, installTimeout)
 	defer cancel()
-	if err := r.site.install(ctx); err != nil {
+	if err := r.runtime.install(ctx); err != nil {
 		return err
 	}
 	c, err := NewClient(r.cluster.RESTConfig())
@@ -273,7 +273,7 @@ func watchPart(ctx context.Context, fail context.CancelCauseFunc, name string, p
 	case <-ctx.Done():
 	case <-p.Done():
 		if err := p.Err(); err != nil {
-			fail(&partFault{name, err})
+			fail(&componentFault{name, err})
 		}
 	}
 }
@@ -298,11 +298,11 @@ func (r *run) script(ctx context.Context, fail context.CancelCauseFunc, rec *rec
 	}
 	defer func() { cancel(); stop() }()
 	disturber := r.newDisturber(ctx, fail, rec)
-	st := &driver.Stage{
-		Client: c, Kube: kube, Namespace: r.namespace, On: r.on, Recorder: rec, Readiness: readiness, Clock: r.engine.Clock,
-		Progress: func(step string) { r.say("%s", step); disturber.at(step) }, Versions: r.parts.versions(r.cell),
+	st := &driver.Driver{
+		Client: c, Kube: kube, Namespace: r.namespace, Capabilities: r.on, Recorder: rec, Readiness: readiness, Clock: r.engine.Clock,
+		Progress: func(step string) { r.progressf("%s", step); disturber.at(step) }, Versions: r.parts.versions(r.cell),
 	}
-	r.site.furnish(ctx, fail, rec, st)
+	r.runtime.configureDriver(ctx, fail, rec, st)
 	if st.Kubernetes, err = r.newKubernetes(); err != nil {
 		return err
 	}
@@ -314,7 +314,7 @@ func (r *run) script(ctx context.Context, fail context.CancelCauseFunc, rec *rec
 
 // readiness starts controlling pod readiness. It returns nil if the cluster does not support that.
 // After canceling ctx, call stop to wait for it.
-func (r *run) readiness(ctx context.Context, fail context.CancelCauseFunc, c client.Client) (_ *driver.Readiness, stop func(), err error) {
+func (r *run) readiness(ctx context.Context, fail context.CancelCauseFunc, c client.Client) (_ *driver.ReadinessController, stop func(), err error) {
 	if !r.on.Has(cluster.ScriptedReadiness) {
 		return nil, func() {}, nil
 	}
@@ -322,11 +322,11 @@ func (r *run) readiness(ctx context.Context, fail context.CancelCauseFunc, c cli
 	if err != nil {
 		return nil, nil, err
 	}
-	readiness, done := driver.NewReadiness(c, r.engine.Clock), make(chan struct{})
+	readiness, done := driver.NewReadinessController(c, r.engine.Clock), make(chan struct{})
 	go func() {
 		defer close(done)
-		if err := readiness.Run(ctx, driver.InformerPods{Client: pods, Namespace: r.namespace}); err != nil {
-			fail(&partFault{"readiness", err})
+		if err := readiness.Run(ctx, driver.PodInformer{Client: pods, Namespace: r.namespace}); err != nil {
+			fail(&componentFault{"readiness", err})
 		}
 	}()
 	return readiness, func() { <-done }, nil

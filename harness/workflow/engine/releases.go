@@ -15,33 +15,33 @@ import (
 
 // rolloutsUpgrader lets a script run several Argo Rollouts releases, in sequence or side by side.
 // If the first controller crashes, the run is invalid. A crash of a later one is a test result.
-type releases struct {
-	site *processSite
-	rec  *recorder.Recorder
+type rolloutsUpgrader struct {
+	runtime *processRuntime
+	rec     *recorder.Recorder
 
 	// running lists the controllers that were started and not stopped, oldest first.
-	running []*release
+	running []*runningController
 	// started counts all controllers ever started.
 	started int
 }
 
 // runningController is a controller that has not been stopped. It may have crashed.
-type release struct {
+type runningController struct {
 	*argorollouts.Controller
 	// unwatch stops sampling its metrics.
 	unwatch context.CancelFunc
 }
 
-var _ driver.Controller = (*releases)(nil)
+var _ driver.Controller = (*rolloutsUpgrader)(nil)
 
 // usesLeaderElection reports whether several controllers may run at once.
-func (r *run) elects() bool {
-	e, ok := r.scenario.(scenario.Elector)
-	return ok && e.Elects(r.params)
+func (r *run) usesLeaderElection() bool {
+	e, ok := r.scenario.(scenario.LeaderElector)
+	return ok && e.UsesLeaderElection(r.params)
 }
 
 // begin starts the first release.
-func (c *releases) begin(ctx context.Context, fail context.CancelCauseFunc, version string) error {
+func (c *rolloutsUpgrader) begin(ctx context.Context, fail context.CancelCauseFunc, version string) error {
 	if err := c.start(ctx, version); err != nil {
 		return err
 	}
@@ -49,35 +49,35 @@ func (c *releases) begin(ctx context.Context, fail context.CancelCauseFunc, vers
 	return nil
 }
 
-func (c *releases) start(ctx context.Context, version string) error {
+func (c *rolloutsUpgrader) start(ctx context.Context, version string) error {
 	c.started++
-	controller, err := c.site.controller(ctx, c.rec, version, which{number: c.started, elects: c.site.run.elects()})
+	controller, err := c.runtime.controller(ctx, c.rec, version, controllerInstance{number: c.started, elects: c.runtime.run.usesLeaderElection()})
 	if err != nil {
 		return err
 	}
 	sampling, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	c.running = append(c.running, &release{Controller: controller, unwatch: cancel})
-	go c.rec.Sample(sampling, metricsOf(controller))
+	c.running = append(c.running, &runningController{Controller: controller, unwatch: cancel})
+	go c.rec.RunSampler(sampling, metricsOf(controller))
 	return nil
 }
 
 // unwatch stops sampling all controllers.
-func (c *releases) unwatch() {
+func (c *rolloutsUpgrader) unwatch() {
 	for _, r := range c.running {
 		r.unwatch()
 	}
 }
 
-func (c *releases) Stop(ctx context.Context) error {
+func (c *rolloutsUpgrader) Stop(ctx context.Context) error {
 	return c.end(func(p *process.Process) error { return p.Stop(ctx, stopTimeout) })
 }
 
-func (c *releases) Kill(ctx context.Context) error {
+func (c *rolloutsUpgrader) Kill(ctx context.Context) error {
 	return c.end(func(p *process.Process) error { return p.Kill(ctx) })
 }
 
 // end stops the oldest running controller, if there is one.
-func (c *releases) end(how func(*process.Process) error) error {
+func (c *rolloutsUpgrader) end(how func(*process.Process) error) error {
 	if len(c.running) == 0 {
 		return nil
 	}
@@ -90,11 +90,11 @@ func (c *releases) end(how func(*process.Process) error) error {
 	return nil
 }
 
-func (c *releases) Install(ctx context.Context, version string) error {
-	return c.site.installRollouts(ctx, version)
+func (c *rolloutsUpgrader) Install(ctx context.Context, version string) error {
+	return c.runtime.installRollouts(ctx, version)
 }
 
-func (c *releases) Start(ctx context.Context, version string) error {
+func (c *rolloutsUpgrader) Start(ctx context.Context, version string) error {
 	err := c.start(ctx, version)
 	_, crashed := errors.AsType[*process.ExitError](err)
 	if crashed || errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
@@ -103,7 +103,7 @@ func (c *releases) Start(ctx context.Context, version string) error {
 	return err
 }
 
-func (c *releases) Ended() error {
+func (c *rolloutsUpgrader) CheckRunning() error {
 	if len(c.running) == 0 {
 		return fmt.Errorf("a controller that lives: %w: none was started", driver.ErrNotReached)
 	}

@@ -36,9 +36,9 @@ type rig struct {
 	*engine.Engine
 	t        *testing.T
 	cell     plan.Cell
-	parts    engine.Parts
+	parts    engine.Artifacts
 	clusters string
-	said     progress
+	messages progress
 }
 
 // newRig skips the test unless cluster tests are enabled, because the binaries take minutes to
@@ -50,12 +50,12 @@ func newRig(t *testing.T, set ...string) *rig {
 
 func newRigOf(t *testing.T, drill string, set ...string) *rig {
 	t.Helper()
-	tier.Binaries(t)
+	tier.BinariesDir(t)
 	r := &rig{t: t, clusters: filepath.Join(t.TempDir(), "clusters")}
 	r.Engine = &engine.Engine{
-		Results: t.TempDir(), Builder: &toolchain.Builder{}, Clock: clock.RealClock{}, Reckon: "test", Progress: r.said.add,
-		Provider: func(_ plan.Cell, parts engine.Parts) (cluster.Provider, error) {
-			return providers.New(cluster.Embedded, providers.Means{Root: r.clusters, Parts: parts})
+		Results: t.TempDir(), Builder: &toolchain.Builder{}, Clock: clock.RealClock{}, ReckonVersion: "test", Progress: r.messages.add,
+		Provider: func(_ plan.Cell, parts engine.Artifacts) (cluster.Provider, error) {
+			return providers.New(cluster.Embedded, providers.Config{Root: r.clusters, Artifacts: parts})
 		},
 	}
 	r.cell = cellOf(t, drill, set...)
@@ -83,7 +83,7 @@ func cellOf(t *testing.T, drill string, set ...string) plan.Cell {
 }
 
 // run runs the cell once and checks that nothing is left behind.
-func (r *rig) run(ctx context.Context) (*engine.Outcome, error) {
+func (r *rig) run(ctx context.Context) (*engine.RunResult, error) {
 	r.t.Helper()
 	out, err := r.Run(ctx, r.cell, r.parts, 1)
 	if err := r.Close(context.WithoutCancel(ctx)); err != nil {
@@ -97,7 +97,7 @@ func (r *rig) run(ctx context.Context) (*engine.Outcome, error) {
 }
 
 // judged runs the cell once and fails the test if there is no verdict.
-func (r *rig) judged() *engine.Outcome {
+func (r *rig) judged() *engine.RunResult {
 	r.t.Helper()
 	out, err := r.run(r.t.Context())
 	if err != nil {
@@ -151,7 +151,7 @@ func sendTo(c cluster.Cluster, name string, sig syscall.Signal) error {
 }
 
 // readRecording reads a whole recording.
-func facts(t *testing.T, dir engine.RunDir) (recording.Header, []recording.Fact, recording.Trailer) {
+func readRecording(t *testing.T, dir engine.RunDir) (recording.Header, []recording.Record, recording.Trailer) {
 	t.Helper()
 	f, err := os.Open(dir.File(engine.RecordingFile))
 	if err != nil {
@@ -163,7 +163,7 @@ func facts(t *testing.T, dir engine.RunDir) (recording.Header, []recording.Fact,
 		t.Fatal(err)
 	}
 	defer r.Close()
-	var out []recording.Fact
+	var out []recording.Record
 	for {
 		fact, err := r.Next()
 		if errors.Is(err, io.EOF) {
@@ -177,7 +177,7 @@ func facts(t *testing.T, dir engine.RunDir) (recording.Header, []recording.Fact,
 }
 
 // rewritten creates a run directory with a recording of the given records.
-func rewritten(t *testing.T, h recording.Header, facts []recording.Fact, end int64) engine.RunDir {
+func rewritten(t *testing.T, h recording.Header, facts []recording.Record, end int64) engine.RunDir {
 	t.Helper()
 	dir := engine.RunDir(t.TempDir())
 	f, err := os.Create(dir.File(engine.RecordingFile))

@@ -31,7 +31,7 @@ func TestRunThatGoesAsPredicted(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, "replicas=3", "minPodsPerReplicaSet=2", "ramp=300ms", "quiet=2s")
 	out := r.judged()
-	header, all, trailer := facts(t, out.Dir)
+	header, all, trailer := readRecording(t, out.Dir)
 
 	t.Run("passes with every claim held", func(t *testing.T) { wantPass(t, out) })
 	t.Run("breaks the guard as predicted", func(t *testing.T) { wantGuardBroken(t, out) })
@@ -39,11 +39,11 @@ func TestRunThatGoesAsPredicted(t *testing.T) {
 	t.Run("is judged again to the same bytes", func(t *testing.T) { wantSameVerdict(t, out) })
 	t.Run("records every kind of fact", func(t *testing.T) { wantFacts(t, all) })
 	t.Run("says what took part", func(t *testing.T) { wantHeader(t, header) })
-	t.Run("judged otherwise", func(t *testing.T) { doctored(t, out, header, all, trailer.EndNS) })
-	t.Run("refused", func(t *testing.T) { refused(t, out) })
+	t.Run("judged otherwise", func(t *testing.T) { checkTampered(t, out, header, all, trailer.EndNS) })
+	t.Run("refused", func(t *testing.T) { checkCorruptRejected(t, out) })
 }
 
-func wantPass(t *testing.T, out *engine.Outcome) {
+func wantPass(t *testing.T, out *engine.RunResult) {
 	v := out.Run.Verdict
 	if v.Outcome != judge.Pass || len(v.Claims) == 0 {
 		t.Errorf("%s with %d claims: %v", v.Outcome, len(v.Claims), v.Reasons)
@@ -55,7 +55,7 @@ func wantPass(t *testing.T, out *engine.Outcome) {
 	}
 }
 
-func wantGuardBroken(t *testing.T, out *engine.Outcome) {
+func wantGuardBroken(t *testing.T, out *engine.RunResult) {
 	for _, g := range out.Run.Verdict.Guards {
 		if g.ID != runner.Overload {
 			continue
@@ -68,7 +68,7 @@ func wantGuardBroken(t *testing.T, out *engine.Outcome) {
 	t.Error("no guard overload")
 }
 
-func wantFiles(t *testing.T, r *rig, out *engine.Outcome) {
+func wantFiles(t *testing.T, r *rig, out *engine.RunResult) {
 	for _, name := range []string{
 		engine.RecordingFile, engine.PlanFile, engine.VerdictFile, engine.HTMLFile, engine.JUnitFile,
 		"logs/argo-rollouts.log", "logs/etcd.log", "logs/kube-apiserver.log", "logs/kube-controller-manager.log",
@@ -89,8 +89,8 @@ func wantFiles(t *testing.T, r *rig, out *engine.Outcome) {
 	}
 }
 
-func wantSameVerdict(t *testing.T, out *engine.Outcome) {
-	again, err := engine.Judge(out.Dir, engine.Prediction)
+func wantSameVerdict(t *testing.T, out *engine.RunResult) {
+	again, err := engine.Judge(out.Dir, engine.PredictFromHeader)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +104,7 @@ func wantSameVerdict(t *testing.T, out *engine.Outcome) {
 	}
 }
 
-func wantFacts(t *testing.T, all []recording.Fact) {
+func wantFacts(t *testing.T, all []recording.Record) {
 	seen := map[string]int{}
 	for _, f := range all {
 		switch {
@@ -135,12 +135,12 @@ func wantFacts(t *testing.T, all []recording.Fact) {
 			t.Errorf("no fact %q among %v", want, seen)
 		}
 	}
-	for _, step := range []string{rollouts.LegDeploy, rollouts.LegUpgrade, rollouts.LegOldGone, rollouts.LegRollback, rollouts.LegRamp, rollouts.LegSettle, runner.StepQuiet} {
+	for _, step := range []string{rollouts.TitleDeploy, rollouts.TitleUpgrade, rollouts.TitleOldGone, rollouts.TitleRollback, rollouts.TitleRamp, rollouts.TitleSettle, runner.StepQuiet} {
 		if seen["begin "+step] != 1 || seen["end "+step] != 1 {
 			t.Errorf("step %q: begun %d times, ended %d times", step, seen["begin "+step], seen["end "+step])
 		}
 	}
-	if !slices.IsSortedFunc(all, func(a, b recording.Fact) int { return int(a.T - b.T) }) {
+	if !slices.IsSortedFunc(all, func(a, b recording.Record) int { return int(a.T - b.T) }) {
 		t.Error("facts are not in the order of their receipt")
 	}
 }
@@ -161,30 +161,30 @@ func wantHeader(t *testing.T, h recording.Header) {
 }
 
 // checkTampered judges copies of a passing recording with records added or removed.
-func doctored(t *testing.T, out *engine.Outcome, h recording.Header, all []recording.Fact, end int64) {
-	ramp := windowOf(t, out.Run.Set, rollouts.LegRamp)
-	gap := func(resource string, lossless bool) recording.Fact {
-		return recording.Fact{T: int64(ramp.To), Gap: &recording.Gap{
+func checkTampered(t *testing.T, out *engine.RunResult, h recording.Header, all []recording.Record, end int64) {
+	ramp := windowOf(t, out.Run.Set, rollouts.TitleRamp)
+	gap := func(resource string, lossless bool) recording.Record {
+		return recording.Record{T: int64(ramp.To), Gap: &recording.Gap{
 			Resource: resource, FromNS: int64(ramp.From), ToNS: int64(ramp.To), Lossless: lossless, Reason: "cut by a test"}}
 	}
-	fault := recording.Fact{T: end, Fault: &recording.Fault{What: "argo-rollouts", Detail: "ended by itself"}}
+	fault := recording.Record{T: end, Fault: &recording.Fault{What: "argo-rollouts", Detail: "ended by itself"}}
 	for name, c := range map[string]struct {
-		facts []recording.Fact
+		facts []recording.Record
 		want  judge.Outcome
 	}{
 		"the same facts pass":                         {all, judge.Pass},
-		"a lossy gap of the VirtualService":           {withFact(all, gap("virtualservices.networking.istio.io", false)), judge.Undecided},
-		"a lossy gap of the ReplicaSets":              {withFact(all, gap("replicasets.apps", false)), judge.Undecided},
-		"a lossy gap of a resource that no claim has": {withFact(all, gap("services", false)), judge.Pass},
-		"a lossless gap inside the ramp":              {withFact(all, gap("virtualservices.networking.istio.io", true)), judge.Pass},
-		"no object and no log":                        {keep(all, func(f recording.Fact) bool { return f.Step != nil }), judge.Undecided},
-		"no log":                                      {keep(all, func(f recording.Fact) bool { return f.Log == nil }), judge.Undecided},
-		"no step":                                     {keep(all, func(f recording.Fact) bool { return f.Step == nil }), judge.Undecided},
+		"a lossy gap of the VirtualService":           {withRecord(all, gap("virtualservices.networking.istio.io", false)), judge.Undecided},
+		"a lossy gap of the ReplicaSets":              {withRecord(all, gap("replicasets.apps", false)), judge.Undecided},
+		"a lossy gap of a resource that no claim has": {withRecord(all, gap("services", false)), judge.Pass},
+		"a lossless gap inside the ramp":              {withRecord(all, gap("virtualservices.networking.istio.io", true)), judge.Pass},
+		"no object and no log":                        {keep(all, func(f recording.Record) bool { return f.Step != nil }), judge.Undecided},
+		"no log":                                      {keep(all, func(f recording.Record) bool { return f.Log == nil }), judge.Undecided},
+		"no step":                                     {keep(all, func(f recording.Record) bool { return f.Step == nil }), judge.Undecided},
 		"no fact at all":                              {nil, judge.Undecided},
-		"a fault":                                     {withFact(all, fault), judge.Invalid},
+		"a fault":                                     {withRecord(all, fault), judge.Invalid},
 	} {
 		t.Run(name, func(t *testing.T) {
-			run, err := engine.Judge(rewritten(t, h, c.facts, end), engine.Prediction)
+			run, err := engine.Judge(rewritten(t, h, c.facts, end), engine.PredictFromHeader)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -208,7 +208,7 @@ func windowOf(t *testing.T, set *series.Set, step string) series.Interval {
 }
 
 // withRecord inserts a record in timestamp order.
-func withFact(all []recording.Fact, f recording.Fact) []recording.Fact {
+func withRecord(all []recording.Record, f recording.Record) []recording.Record {
 	i := 0
 	for i < len(all) && all[i].T <= f.T {
 		i++
@@ -216,10 +216,10 @@ func withFact(all []recording.Fact, f recording.Fact) []recording.Fact {
 	return slices.Insert(slices.Clone(all), i, f)
 }
 
-func keep(all []recording.Fact, wanted func(recording.Fact) bool) []recording.Fact {
-	var out []recording.Fact
+func keep(all []recording.Record, match func(recording.Record) bool) []recording.Record {
+	var out []recording.Record
 	for _, f := range all {
-		if wanted(f) {
+		if match(f) {
 			out = append(out, f)
 		}
 	}
@@ -227,7 +227,7 @@ func keep(all []recording.Fact, wanted func(recording.Fact) bool) []recording.Fa
 }
 
 // checkCorruptRejected checks that truncated or edited recordings are not judged.
-func refused(t *testing.T, out *engine.Outcome) {
+func checkCorruptRejected(t *testing.T, out *engine.RunResult) {
 	whole, err := os.ReadFile(out.Dir.File(engine.RecordingFile))
 	if err != nil {
 		t.Fatal(err)
@@ -248,8 +248,8 @@ func refused(t *testing.T, out *engine.Outcome) {
 			if err := os.WriteFile(dir.File(engine.RecordingFile), content, 0o644); err != nil {
 				t.Fatal(err)
 			}
-			_, err := engine.Judge(dir, engine.Prediction)
-			if !errors.Is(err, recording.ErrCut) && !errors.Is(err, recording.ErrEdited) && !errors.Is(err, recording.ErrFormat) {
+			_, err := engine.Judge(dir, engine.PredictFromHeader)
+			if !errors.Is(err, recording.ErrTruncated) && !errors.Is(err, recording.ErrEdited) && !errors.Is(err, recording.ErrFormat) {
 				t.Errorf("judged, or refused for another reason: %v", err)
 			}
 		})
@@ -282,7 +282,7 @@ func replaced(t *testing.T, compressed []byte, from, to string) []byte {
 
 // The smallest replica counts are edge cases.
 func TestRunsOfFewReplicas(t *testing.T) {
-	tier.Wide.Need(t) // the CLI tests also cover zero and one replica
+	tier.Wide.SkipUnlessEnabled(t) // the CLI tests also cover zero and one replica
 	t.Parallel()
 	for name, set := range map[string][]string{
 		"no replica at all":                 {"replicas=0", "minPodsPerReplicaSet=0"},
@@ -300,22 +300,22 @@ func TestRunsOfFewReplicas(t *testing.T) {
 }
 
 // A component crash makes the run invalid, regardless of the claims.
-func TestRunWhosePartDies(t *testing.T) {
+func TestComponentCrashMakesRunInvalid(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, process, step string
 		reasons             []string
 		tier                tier.Tier
 	}{
-		{"the controller during the ramp", "argo-rollouts", rollouts.LegRamp, []string{"argo-rollouts", "signal: killed", "its log logs/argo-rollouts.log ends", `"level":"info"`}, tier.Wide},
-		{"etcd during the first deployment", "etcd", rollouts.LegDeploy, []string{"cluster", "etcd", "signal: killed"}, tier.Long},
-		{"kube-controller-manager during the upgrade", "kube-controller-manager", rollouts.LegUpgrade, []string{"cluster", "kube-controller-manager", "signal: killed"}, tier.Wide},
+		{"the controller during the ramp", "argo-rollouts", rollouts.TitleRamp, []string{"argo-rollouts", "signal: killed", "its log logs/argo-rollouts.log ends", `"level":"info"`}, tier.Wide},
+		{"etcd during the first deployment", "etcd", rollouts.TitleDeploy, []string{"cluster", "etcd", "signal: killed"}, tier.Long},
+		{"kube-controller-manager during the upgrade", "kube-controller-manager", rollouts.TitleUpgrade, []string{"cluster", "kube-controller-manager", "signal: killed"}, tier.Wide},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			c.tier.Need(t)
+			c.tier.SkipUnlessEnabled(t)
 			r := newRig(t, "quiet=10m")
-			r.Disturb = []engine.Disturbance{{Name: "kill " + c.process, Step: c.step, Do: kill(c.process)}}
+			r.Disturbances = []engine.Disturbance{{Name: "kill " + c.process, Step: c.step, Do: kill(c.process)}}
 			out := r.judged()
 			v := out.Run.Verdict
 			if v.Outcome != judge.Invalid {
@@ -336,17 +336,17 @@ func TestRunWhosePartDies(t *testing.T) {
 // Nothing is observed while the API server is down. The run continues, and claims about the gap are
 // inconclusive.
 func TestRunWithAPIServerRestart(t *testing.T) {
-	tier.Long.Need(t)
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	r := newRig(t, "replicas=4", "ramp=700ms")
-	restart := engine.Disturbance{Name: "restart the API server", Step: rollouts.LegRamp, Do: func(ctx context.Context, c cluster.Cluster) error {
+	restart := engine.Disturbance{Name: "restart the API server", Step: rollouts.TitleRamp, Do: func(ctx context.Context, c cluster.Cluster) error {
 		return c.(cluster.ComponentRestarter).RestartComponent(ctx, cluster.APIServer)
 	}}
-	r.Disturb = []engine.Disturbance{restart}
+	r.Disturbances = []engine.Disturbance{restart}
 	out := r.judged()
 	v := out.Run.Verdict
-	_, all, _ := facts(t, out.Dir)
-	gaps := keep(all, func(f recording.Fact) bool { return f.Gap != nil })
+	_, all, _ := readRecording(t, out.Dir)
+	gaps := keep(all, func(f recording.Record) bool { return f.Gap != nil })
 	if len(gaps) == 0 {
 		t.Fatal("no gap was recorded")
 	}
@@ -368,10 +368,10 @@ func TestRunWithAPIServerRestart(t *testing.T) {
 
 // A run is invalid if its disturbance was never triggered.
 func TestRunWhoseDisturbanceHasNoStep(t *testing.T) {
-	tier.Long.Need(t)
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	r := newRigOf(t, "rolling-update", "replicas=1", "startup=0s", "quiet=1s")
-	r.Disturb = []engine.Disturbance{{Name: "restart", Step: "no such step", Do: func(context.Context, cluster.Cluster) error { return nil }}}
+	r.Disturbances = []engine.Disturbance{{Name: "restart", Step: "no such step", Do: func(context.Context, cluster.Cluster) error { return nil }}}
 	v := r.judged().Run.Verdict
 	if v.Outcome != judge.Invalid || !strings.Contains(strings.Join(v.Reasons, "\n"), "no such step") {
 		t.Errorf("%s: %v", v.Outcome, v.Reasons)
@@ -380,16 +380,16 @@ func TestRunWhoseDisturbanceHasNoStep(t *testing.T) {
 
 // An aborted run has no verdict, and its recording contains the cause.
 func TestRunThatIsAborted(t *testing.T) {
-	tier.Long.Need(t)
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	stopped := errors.New("stopped by a test")
-	for _, at := range []string{"starting a cluster", "starting Argo Rollouts", rollouts.LegDeploy} {
+	for _, at := range []string{"starting a cluster", "starting Argo Rollouts", rollouts.TitleDeploy} {
 		t.Run("at "+at, func(t *testing.T) {
 			t.Parallel()
 			r := newRig(t)
 			ctx, cancel := context.WithCancelCause(t.Context())
 			defer cancel(nil)
-			r.said.on = func(line string) {
+			r.messages.on = func(line string) {
 				if strings.HasPrefix(line, at) {
 					cancel(stopped)
 				}
@@ -401,7 +401,7 @@ func TestRunThatIsAborted(t *testing.T) {
 			if _, err := os.Stat(out.Dir.File(engine.VerdictFile)); err == nil {
 				t.Error("an aborted run has a verdict")
 			}
-			run, err := engine.Judge(out.Dir, engine.Prediction)
+			run, err := engine.Judge(out.Dir, engine.PredictFromHeader)
 			if err != nil || run.Verdict.Outcome != judge.Invalid || !strings.Contains(strings.Join(run.Verdict.Reasons, "\n"), stopped.Error()) {
 				t.Errorf("judged later: %s %v, %v", run.Verdict.Outcome, run.Verdict.Reasons, err)
 			}

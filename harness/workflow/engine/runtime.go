@@ -9,9 +9,9 @@ import (
 )
 
 // componentRuntime runs the components under test, either as local processes or as pods.
-type site interface {
+type componentRuntime interface {
 	// setUpCluster installs what all runs share into a new cluster.
-	equip(ctx context.Context, c cluster.Cluster) error
+	setUpCluster(ctx context.Context, c cluster.Cluster) error
 	// install creates the prerequisites of this run's components.
 	install(ctx context.Context) error
 	// start starts this run's components and records their logs and metrics. A component that exits
@@ -20,14 +20,14 @@ type site interface {
 	// end stops monitoring the components. Their output so far is recorded when it returns.
 	end()
 	// configureDriver sets the driver's fields that are specific to this runtime.
-	furnish(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder, st *driver.Stage)
+	configureDriver(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder, st *driver.Driver)
 	// cleanUp removes the run's objects from a shared cluster.
-	leave(ctx context.Context) error
+	cleanUp(ctx context.Context) error
 }
 
-func (r *run) newSite() site {
+func (r *run) newRuntime() componentRuntime {
 	if r.on.Has(cluster.Kubelet) {
-		return &podSite{run: r}
+		return &podRuntime{run: r}
 	}
-	return &processSite{run: r}
+	return &processRuntime{run: r}
 }

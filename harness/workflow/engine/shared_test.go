@@ -20,14 +20,14 @@ import (
 // The controller manager restarts during a rolling update. The update continues and all predictions
 // hold.
 func TestRunWithControllerManagerRestart(t *testing.T) {
-	tier.Long.Need(t)
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	r := newRigOf(t, "rolling-update", "replicas=10", "readiness=one-by-one", "startup=300ms", "quiet=1s")
 	restart := engine.Disturbance{Name: "restart the controller manager", Step: workload.StepSettle, Do: func(ctx context.Context, c cluster.Cluster) error {
 		time.Sleep(time.Second) // restart halfway through the update
 		return c.(cluster.ComponentRestarter).RestartComponent(ctx, cluster.ControllerManager)
 	}}
-	r.Disturb = []engine.Disturbance{restart}
+	r.Disturbances = []engine.Disturbance{restart}
 	run := r.judged().Run
 	if run.Verdict.Outcome != judge.Pass {
 		t.Errorf("%s: %q", run.Verdict.Outcome, run.Verdict.Reasons)
@@ -41,8 +41,8 @@ func TestRunWithControllerManagerRestart(t *testing.T) {
 // The template changes while the controller manager is stopped. The stale status shows all pods as
 // updated and available, which must not be mistaken for completion (Shopify/krane#325,
 // argo-rollouts#1526).
-func TestRunWhoseControllerManagerIsAway(t *testing.T) {
-	tier.Long.Need(t)
+func TestRunWithStoppedControllerManager(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	r := newRigOf(t, "rolling-update", "replicas=2", "startup=0s", "quiet=1s")
 	away := engine.Disturbance{Name: "no controller manager", Step: workload.StepUpdate, Do: func(ctx context.Context, c cluster.Cluster) error {
@@ -53,7 +53,7 @@ func TestRunWhoseControllerManagerIsAway(t *testing.T) {
 		time.Sleep(2 * time.Second) // the length of the outage
 		return restarter.StartComponent(ctx, cluster.ControllerManager)
 	}}
-	r.Disturb = []engine.Disturbance{away}
+	r.Disturbances = []engine.Disturbance{away}
 	run := r.judged().Run
 	if run.Verdict.Outcome != judge.Pass {
 		t.Errorf("%s: %q", run.Verdict.Outcome, run.Verdict.Reasons)
@@ -67,14 +67,14 @@ func TestRunWhoseControllerManagerIsAway(t *testing.T) {
 // Runs on a shared cluster are isolated. If a cluster component crashes, the current runs are
 // invalid and the next run gets a new cluster.
 func TestRunsShareACluster(t *testing.T) {
-	tier.Long.Need(t)
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	r := newRigOf(t, "rolling-update", "replicas=2", "startup=0s", "quiet=2s")
 	var last cluster.Cluster // only one cluster starts at a time
 	provider := r.Provider
-	r.Provider = func(cell plan.Cell, parts engine.Parts) (cluster.Provider, error) {
+	r.Provider = func(cell plan.Cell, parts engine.Artifacts) (cluster.Provider, error) {
 		p, err := provider(cell, parts)
-		return watched{p, func(c cluster.Cluster) { last = c }}, err
+		return notifyingProvider{p, func(c cluster.Cluster) { last = c }}, err
 	}
 	together := func() [2]judge.Outcome {
 		var runs sync.WaitGroup
@@ -96,7 +96,7 @@ func TestRunsShareACluster(t *testing.T) {
 	if got := together(); got[0] != judge.Pass || got[1] != judge.Pass {
 		t.Errorf("two runs side by side: %v", got)
 	}
-	if n := r.said.count("starting a cluster"); n != 1 {
+	if n := r.messages.count("starting a cluster"); n != 1 {
 		t.Errorf("%d clusters were started for two runs", n)
 	}
 	once := sync.OnceFunc(func() {
@@ -104,7 +104,7 @@ func TestRunsShareACluster(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	r.said.call(func(line string) {
+	r.messages.call(func(line string) {
 		if line == workload.StepQuiet {
 			once()
 		}
@@ -112,7 +112,7 @@ func TestRunsShareACluster(t *testing.T) {
 	if got := together(); got[0] != judge.Invalid && got[1] != judge.Invalid {
 		t.Errorf("two runs whose etcd was killed: %v", got)
 	}
-	r.said.call(nil)
+	r.messages.call(nil)
 	if got := together(); got[0] != judge.Pass || got[1] != judge.Pass {
 		t.Errorf("two runs after that: %v", got)
 	}
@@ -123,15 +123,15 @@ func TestRunsShareACluster(t *testing.T) {
 }
 
 // notifyingProvider calls onUp for every cluster that it starts.
-type watched struct {
+type notifyingProvider struct {
 	cluster.Provider
-	told func(cluster.Cluster)
+	onUp func(cluster.Cluster)
 }
 
-func (w watched) Up(ctx context.Context, o cluster.Options) (cluster.Cluster, error) {
+func (w notifyingProvider) Up(ctx context.Context, o cluster.Options) (cluster.Cluster, error) {
 	c, err := w.Provider.Up(ctx, o)
 	if err == nil {
-		w.told(c)
+		w.onUp(c)
 	}
 	return c, err
 }

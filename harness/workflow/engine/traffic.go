@@ -17,7 +17,7 @@ import (
 )
 
 // trafficSender sends requests from a load generator pod and records the results.
-type sender struct {
+type trafficSender struct {
 	run    *run
 	client *incluster.Client
 	image  string
@@ -26,10 +26,10 @@ type sender struct {
 	ctx  context.Context
 	fail context.CancelCauseFunc
 
-	pod *podWitness // nil before Start
+	pod *podReader // nil before Start
 }
 
-var _ driver.Traffic = (*sender)(nil)
+var _ driver.Traffic = (*trafficSender)(nil)
 
 const (
 	// sendingTimeout limits the wait for the client's first request.
@@ -45,12 +45,12 @@ const (
 var errBusy = errors.New("requests are being sent already")
 
 // Start creates the client's pod and waits for its first request.
-func (s *sender) Start(ctx context.Context, load driver.Load) error {
+func (s *trafficSender) Start(ctx context.Context, load driver.TrafficConfig) error {
 	if s.pod != nil {
 		return errBusy
 	}
 	var err error
-	w := s.run.newWitness(s.ctx, s.fail, load.Client, s.rec.Observe)
+	w := s.run.newTrafficReader(s.ctx, s.fail, load.Client, s.rec.Observe)
 	if s.pod, err = startPod(ctx, s.client, s.podOf(load), w); err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (s *sender) Start(ctx context.Context, load driver.Load) error {
 }
 
 // Stop stops the client and waits until all its output is recorded.
-func (s *sender) Stop(ctx context.Context) error {
+func (s *trafficSender) Stop(ctx context.Context) error {
 	if s.pod == nil {
 		return errors.New("no requests are being sent")
 	}
@@ -68,10 +68,10 @@ func (s *sender) Stop(ctx context.Context) error {
 }
 
 // podOf returns the load generator pod for load.
-func (s *sender) podOf(load driver.Load) *corev1.Pod {
+func (s *trafficSender) podOf(load driver.TrafficConfig) *corev1.Pod {
 	host := fmt.Sprintf("%s.%s.svc.cluster.local:%d", load.Service, s.run.namespace, load.Port)
-	args := []string{"load", "--client=" + load.Client, "--transport=" + load.Client, fmt.Sprintf("--rate=%d", load.Rate), "--timeout=" + load.Limit.String()}
-	if load.Client == driver.GRPC {
+	args := []string{"load", "--client=" + load.Client, "--transport=" + load.Client, fmt.Sprintf("--rate=%d", load.Rate), "--timeout=" + load.Timeout.String()}
+	if load.Client == driver.GRPCClient {
 		args = append(args, "--target="+host, "--istiod="+istio.XDSAddress(istio.Namespace))
 	} else {
 		args = append(args, "--target=http://"+host+"/")
@@ -91,7 +91,7 @@ func (r *run) clientPod(name, container, image string, args []string) *corev1.Po
 				Resources: corev1.ResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("400m")}},
 				Name:      container, Image: image, ImagePullPolicy: corev1.PullNever, Args: args,
 				Env: []corev1.EnvVar{
-					driver.FromField("POD_NAME", "metadata.name"), driver.FromField("POD_NAMESPACE", "metadata.namespace"), driver.FromField("POD_IP", "status.podIP"),
+					driver.EnvFromField("POD_NAME", "metadata.name"), driver.EnvFromField("POD_NAMESPACE", "metadata.namespace"), driver.EnvFromField("POD_IP", "status.podIP"),
 				},
 			}},
 		},

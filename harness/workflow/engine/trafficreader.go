@@ -17,12 +17,12 @@ import (
 
 // trafficReader copies the output of a traffic program (load generator or simulated proxies) into
 // the recording. If the program exits unexpectedly, data is missing and the run fails.
-type witness struct {
+type trafficReader struct {
 	// part names the program in faults, and description names it in error messages.
-	part, who string
-	tap       *traffic.Tap
+	part, description string
+	tap               *traffic.OutputReader
 	// exitReason, if set, returns more detail on why the program exited.
-	why func() error
+	exitReason func() error
 	// ctx is the run's context, and fail cancels it.
 	ctx  context.Context
 	fail context.CancelCauseFunc
@@ -33,48 +33,48 @@ type witness struct {
 }
 
 // newTrafficReader returns a reader that labels its records with client. Call read to start it.
-func (r *run) newWitness(ctx context.Context, fail context.CancelCauseFunc, client string, emit func(recording.Fact)) *witness {
-	tap := traffic.NewTap(traffic.TapConfig{Client: client, Base: r.base, Now: r.engine.Clock.Now, Delay: logDelay}, emit)
-	return &witness{
-		part: "traffic", who: "the client of the traffic", tap: tap, ctx: ctx, fail: fail,
+func (r *run) newTrafficReader(ctx context.Context, fail context.CancelCauseFunc, client string, emit func(recording.Record)) *trafficReader {
+	tap := traffic.NewOutputReader(traffic.OutputReaderConfig{Client: client, Base: r.base, Now: r.engine.Clock.Now, MaxDelay: logDelay}, emit)
+	return &trafficReader{
+		part: "traffic", description: "the client of the traffic", tap: tap, ctx: ctx, fail: fail,
 		stopping: make(chan struct{}), done: make(chan struct{}),
 	}
 }
 
 // read records the program's output until EOF.
-func (w *witness) read(lines io.ReadCloser) {
+func (w *trafficReader) read(lines io.ReadCloser) {
 	defer close(w.done)
 	err := w.tap.Read(lines)
 	_ = lines.Close() // unblocks the writer
 	if !w.tap.Ended() {
 		w.err = errors.Join(err, w.tap.Close())
-		if w.why != nil {
-			w.err = errors.Join(w.why(), w.err)
+		if w.exitReason != nil {
+			w.err = errors.Join(w.exitReason(), w.err)
 		}
 	}
 	select {
 	case <-w.stopping:
 	case <-w.ctx.Done():
 	default:
-		w.fail(&partFault{w.part, errors.Join(errors.New(w.who+" ended by itself"), w.err)})
+		w.fail(&componentFault{w.part, errors.Join(errors.New(w.description+" ended by itself"), w.err)})
 	}
 }
 
 // await waits until seen is closed, the program exits or ctx ends.
-func (w *witness) await(ctx context.Context, seen <-chan struct{}) error {
+func (w *trafficReader) await(ctx context.Context, seen <-chan struct{}) error {
 	select {
 	case <-seen:
 		return nil
 	case <-w.done:
-		return fmt.Errorf("%s ended too early: %w", w.who, w.err)
+		return fmt.Errorf("%s ended too early: %w", w.description, w.err)
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
 }
 
 // waitDone waits until all output is recorded. Stop the program first.
-func (w *witness) ended(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, 2*endTime, fmt.Errorf("%s did not end", w.who))
+func (w *trafficReader) waitDone(ctx context.Context) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, 2*endTime, fmt.Errorf("%s did not end", w.description))
 	defer cancel()
 	select {
 	case <-w.done:
@@ -85,23 +85,23 @@ func (w *witness) ended(ctx context.Context) error {
 }
 
 // podReader is a trafficReader for the log of a pod in the run's namespace.
-type podWitness struct {
-	*witness
+type podReader struct {
+	*trafficReader
 	client *incluster.Client
 	pod    *corev1.Pod
 }
 
 // startPod creates a single-container pod and starts reading its log.
-func startPod(ctx context.Context, client *incluster.Client, pod *corev1.Pod, w *witness) (*podWitness, error) {
-	p := &podWitness{witness: w, client: client, pod: pod}
+func startPod(ctx context.Context, client *incluster.Client, pod *corev1.Pod, w *trafficReader) (*podReader, error) {
+	p := &podReader{trafficReader: w, client: client, pod: pod}
 	if _, err := client.Kube.CoreV1().Pods(pod.Namespace).Create(ctx, pod, metav1.CreateOptions{}); err != nil {
-		return nil, fmt.Errorf("making the pod of %s: %w", w.who, err)
+		return nil, fmt.Errorf("making the pod of %s: %w", w.description, err)
 	}
 	go w.read(p.log())
 	return p, nil
 }
 
-func (p *podWitness) log() io.ReadCloser {
+func (p *podReader) log() io.ReadCloser {
 	lines, feed := io.Pipe()
 	of := incluster.Container{Namespace: p.pod.Namespace, Pod: p.pod.Name, Name: p.pod.Spec.Containers[0].Name}
 	go func() {
@@ -112,11 +112,11 @@ func (p *podWitness) log() io.ReadCloser {
 }
 
 // end deletes the pod and waits until all its output is recorded.
-func (p *podWitness) end(ctx context.Context) error {
+func (p *podReader) end(ctx context.Context) error {
 	close(p.stopping)
 	err := p.client.Kube.CoreV1().Pods(p.pod.Namespace).Delete(ctx, p.pod.Name, metav1.DeleteOptions{})
 	if err != nil && !apierrors.IsNotFound(err) {
-		return fmt.Errorf("ending the pod of %s: %w", p.who, err)
+		return fmt.Errorf("ending the pod of %s: %w", p.description, err)
 	}
-	return p.ended(ctx)
+	return p.waitDone(ctx)
 }

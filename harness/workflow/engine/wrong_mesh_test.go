@@ -44,7 +44,7 @@ func sticky(orders io.Reader) io.Reader {
 }
 
 // replace substitutes the binary at path for one of a component's programs.
-func replace(parts engine.Parts, component, program, path string) {
+func replace(parts engine.Artifacts, component, program, path string) {
 	artifact := parts[component]
 	artifact.Binaries = slices.Clone(artifact.Binaries)
 	for i := range artifact.Binaries {
@@ -56,7 +56,7 @@ func replace(parts engine.Parts, component, program, path string) {
 }
 
 // dropConnectionAge wraps istiod in a script that removes its maximum connection age.
-func ageless(t *testing.T, parts engine.Parts) {
+func dropConnectionAge(t *testing.T, parts engine.Artifacts) {
 	t.Helper()
 	program, err := parts.Path(scenario.Istiod, "pilot-discovery")
 	if err != nil {
@@ -80,7 +80,7 @@ exec %q "$@"
 }
 
 // pinProxies makes all proxies choose the same replica.
-func pinned(t *testing.T, parts engine.Parts) {
+func pinProxies(t *testing.T, parts engine.Artifacts) {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
@@ -95,22 +95,22 @@ func pinned(t *testing.T, parts engine.Parts) {
 
 // Half of the istiod replicas are evicted from a mesh with one real defect. Only the related claims
 // may break. The cases run sequentially, because CPU-starved proxies give no result.
-func TestAWrongMeshBreaksTheClaimsAboutIt(t *testing.T) {
-	tier.Wide.Need(t)
+func TestMisconfiguredMeshBreaksRelatedClaims(t *testing.T) {
+	tier.Wide.SkipUnlessEnabled(t)
 	// These claims may go either way. The model does not always rebalance this early, the last
 	// outage depends on a single proxy, and outages of a few tenths of a second are sensitive to
 	// machine load.
 	either := []string{"even-again", "outage", "last-outage"}
 	for name, c := range map[string]struct {
-		wrong        func(t *testing.T, parts engine.Parts)
+		wrong        func(t *testing.T, parts engine.Artifacts)
 		watch        string
 		broken, held []string
 	}{
 		// No connection expires, so none moves to a new replica.
-		"istiod was not given an age": {ageless, "15s", []string{"lives", "spread", "reconnects"}, []string{"steady-spread", "steady-rate", "all-back"}},
+		"istiod was not given an age": {dropConnectionAge, "15s", []string{"lives", "spread", "reconnects"}, []string{"steady-spread", "steady-rate", "all-back"}},
 		// Connections expire normally but all go to one replica. Evicting it disconnects twice as
 		// many proxies as the model predicts.
-		"proxies stick to one replica": {pinned, "12s", []string{"steady-spread", "spread", "reconnects"}, []string{"lives", "steady-rate", "all-back"}},
+		"proxies stick to one replica": {pinProxies, "12s", []string{"steady-spread", "spread", "reconnects"}, []string{"lives", "steady-rate", "all-back"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRigOf(t, "istiod-mass-eviction", "replicas=4", "connections=80", "evict=2", "how=kill", "requestLimit=1000",

@@ -13,7 +13,7 @@ import (
 
 // BuildAndRun returns a function that builds a cell's components and then runs the cell.
 func BuildAndRun(e *engine.Engine) suite.RunFunc {
-	return func(ctx context.Context, c plan.Cell, repetition int) (*engine.Outcome, error) {
+	return func(ctx context.Context, c plan.Cell, repetition int) (*engine.RunResult, error) {
 		parts, err := e.Build(ctx, c)
 		if err != nil {
 			return nil, err
@@ -24,8 +24,8 @@ func BuildAndRun(e *engine.Engine) suite.RunFunc {
 
 // buildAll builds the components of all cells before any run starts, so that an unavailable version
 // is reported before a cluster is created.
-func buildAll(ctx context.Context, e *engine.Engine, cells []plan.Cell, into map[string]engine.Parts) error {
-	if err := prepareAll(ctx, e, cells); err != nil {
+func buildAll(ctx context.Context, e *engine.Engine, cells []plan.Cell, into map[string]engine.Artifacts) error {
+	if err := prepareNodeImages(ctx, e, cells); err != nil {
 		return err
 	}
 	for _, c := range cells {
@@ -40,7 +40,7 @@ func buildAll(ctx context.Context, e *engine.Engine, cells []plan.Cell, into map
 
 // prepareNodeImages prepares each distinct node image once. It returns only a missing image or an
 // interruption. Other failures make the runs invalid, and their verdicts report the cause.
-func prepareAll(ctx context.Context, e *engine.Engine, cells []plan.Cell) error {
+func prepareNodeImages(ctx context.Context, e *engine.Engine, cells []plan.Cell) error {
 	type image struct{ provider, kubernetes, want string }
 	seen := map[image]bool{}
 	for _, c := range cells {

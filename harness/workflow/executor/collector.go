@@ -14,64 +14,64 @@ import (
 
 // A collector stores the recordings that a Job's pods send as runs of the campaign. A restarted
 // shard can send a run twice. The first result counts, so that results cannot be cherry-picked.
-type intake struct {
+type collector struct {
 	owner *Executor
 
-	mu      sync.Mutex
-	awaited []*awaitedRun
+	mu       sync.Mutex
+	expected []*expectedRun
 }
 
-type awaitedRun struct {
+type expectedRun struct {
 	suite.Result
-	under *progress.ActiveRun
+	active *progress.ActiveRun
 }
 
-func newIntake(w *Executor, left []campaign.Left) *intake {
-	in := &intake{owner: w}
+func newCollector(x *Executor, left []campaign.PendingRun) *collector {
+	in := &collector{owner: x}
 	for _, l := range left {
-		in.awaited = append(in.awaited, &awaitedRun{Result: suite.Result{Cell: l.Cell, Repetition: l.Repetition, Err: exit.ErrRunMissing}})
+		in.expected = append(in.expected, &expectedRun{Result: suite.Result{Cell: l.Cell, Repetition: l.Repetition, Err: exit.ErrRunMissing}})
 	}
 	return in
 }
 
-func (in *intake) Say(text string) { in.owner.progress.Printf("%s", report.Visible(text)) }
+func (in *collector) Say(text string) { in.owner.progress.Printf("%s", report.Sanitize(text)) }
 
-func (in *intake) Complain(text string) {
+func (in *collector) Complain(text string) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.owner.progress.Pin("")
 	progress.PrintError(in.owner.Err, text)
 }
 
-func (in *intake) Frame(f job.Frame) {
+func (in *collector) Frame(f job.Frame) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	for _, r := range in.awaited {
+	for _, r := range in.expected {
 		if r.Cell.Name == f.Cell && r.Repetition == f.Repetition && errors.Is(r.Err, exit.ErrRunMissing) {
-			in.take(r, f)
+			in.store(r, f)
 		}
 	}
 }
 
-func (in *intake) take(r *awaitedRun, f job.Frame) {
-	if r.under == nil {
-		r.under = in.owner.progress.Start(r.Cell)
+func (in *collector) store(r *expectedRun, f job.Frame) {
+	if r.active == nil {
+		r.active = in.owner.progress.Start(r.Cell)
 	}
 	switch {
-	case f.Begins():
+	case f.IsStart():
 		return
 	case f.Error != "":
 		r.Err = errors.New(f.Error)
 	default:
-		r.Outcome, r.Err = in.owner.engine.Adopt(r.Cell, r.Repetition, f.Recording)
+		r.Outcome, r.Err = in.owner.engine.ImportRun(r.Cell, r.Repetition, f.Recording)
 	}
-	in.owner.progress.End(r.under, r.Repetition, r.Outcome, r.Err)
+	in.owner.progress.End(r.active, r.Repetition, r.Outcome, r.Err)
 }
 
 // results returns one result for each expected run.
-func (in *intake) results() []suite.Result {
+func (in *collector) results() []suite.Result {
 	var out []suite.Result
-	for _, r := range in.awaited {
+	for _, r := range in.expected {
 		out = append(out, r.Result)
 	}
 	return out

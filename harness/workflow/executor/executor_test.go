@@ -17,7 +17,7 @@ import (
 )
 
 // threeCellPlan returns a plan of three cells with three runs each.
-func three() *plan.Plan {
+func threeCellPlan() *plan.Plan {
 	p := &plan.Plan{Drill: "three", Parallel: 2}
 	for _, name := range []string{"a", "b", "c"} {
 		p.Cells = append(p.Cells, plan.Cell{Name: name, Repeat: 3})
@@ -25,11 +25,11 @@ func three() *plan.Plan {
 	return p
 }
 
-func TestTheRestOfACampaignIsWhatIsLeftOfIt(t *testing.T) {
+func TestRemainingSuite(t *testing.T) {
 	t.Parallel()
-	p := three()
-	w := &Executor{}
-	s := w.rest(p, []campaign.Left{{Cell: p.Cells[0], Repetition: 2}, {Cell: p.Cells[2], Repetition: 1, Again: "it was interrupted"}, {Cell: p.Cells[2], Repetition: 3}})
+	p := threeCellPlan()
+	x := &Executor{}
+	s := x.remainingSuite(p, []campaign.PendingRun{{Cell: p.Cells[0], Repetition: 2}, {Cell: p.Cells[2], Repetition: 1, Again: "it was interrupted"}, {Cell: p.Cells[2], Repetition: 3}})
 	var got []string
 	for _, c := range s.Plan.Cells {
 		got = append(got, fmt.Sprint(c.Name, c.Repeat, s.Repetitions(c)))
@@ -43,21 +43,21 @@ func TestTheRestOfACampaignIsWhatIsLeftOfIt(t *testing.T) {
 }
 
 // newResult returns the result of a run of the current command.
-func ran(cell string, repetition int, o judge.Outcome, err error) suite.Result {
-	return suite.Result{Cell: plan.Cell{Name: cell}, Repetition: repetition, Err: err, Outcome: &engine.Outcome{Run: report.Run{Verdict: judge.Verdict{Outcome: o}}}}
+func newResult(cell string, repetition int, o judge.Outcome, err error) suite.Result {
+	return suite.Result{Cell: plan.Cell{Name: cell}, Repetition: repetition, Err: err, Outcome: &engine.RunResult{Run: report.RunData{Verdict: judge.Verdict{Outcome: o}}}}
 }
 
 func TestACampaignIsReportedInTheOrderOfItsPlan(t *testing.T) {
 	t.Parallel()
-	w := &Executor{campaign: &campaign.Campaign{Manifest: campaign.Manifest{Plan: three(), Chosen: []string{"a", "b", "c"}}}}
+	x := &Executor{campaign: &campaign.Campaign{Manifest: campaign.Manifest{Plan: threeCellPlan(), SelectedCells: []string{"a", "b", "c"}}}}
 	for _, r := range []struct {
 		cell       string
 		repetition int
 	}{{"a", 1}, {"a", 3}, {"b", 1}, {"b", 2}, {"b", 3}} {
-		w.done = append(w.done, campaign.Run{Cell: plan.Cell{Name: r.cell}, Repetition: r.repetition, Dir: "earlier"})
+		x.done = append(x.done, campaign.CompletedRun{Cell: plan.Cell{Name: r.cell}, Repetition: r.repetition, Dir: "earlier"})
 	}
 	var got []string
-	for _, r := range w.whole([]suite.Result{ran("a", 2, judge.Pass, nil), ran("c", 1, judge.Pass, nil), ran("c", 2, judge.Fail, nil), ran("c", 3, "", errors.New("no"))}) {
+	for _, r := range x.withEarlierRuns([]suite.Result{newResult("a", 2, judge.Pass, nil), newResult("c", 1, judge.Pass, nil), newResult("c", 2, judge.Fail, nil), newResult("c", 3, "", errors.New("no"))}) {
 		mark := ""
 		if r.Outcome.Dir == "earlier" {
 			mark = "'"
@@ -69,18 +69,18 @@ func TestACampaignIsReportedInTheOrderOfItsPlan(t *testing.T) {
 	}
 }
 
-func TestWhatIsLeftIsHintedAt(t *testing.T) {
+func TestPrintResumeHint(t *testing.T) {
 	t.Parallel()
 	all := func(o judge.Outcome, err error) (out []suite.Result) {
 		for _, cell := range []string{"a", "b", "c"} {
 			for n := 1; n <= 3; n++ {
-				out = append(out, ran(cell, n, o, err))
+				out = append(out, newResult(cell, n, o, err))
 			}
 		}
 		return out
 	}
 	mixed := all(judge.Pass, nil)
-	mixed[0], mixed[4], mixed[8] = ran("a", 1, judge.Fail, nil), ran("b", 2, judge.Invalid, nil), ran("c", 3, "", &engine.AbortError{Cause: context.Canceled})
+	mixed[0], mixed[4], mixed[8] = newResult("a", 1, judge.Fail, nil), newResult("b", 2, judge.Invalid, nil), newResult("c", 3, "", &engine.AbortError{Cause: context.Canceled})
 	for name, c := range map[string]struct {
 		results   []suite.Result
 		directory string
@@ -93,12 +93,12 @@ func TestWhatIsLeftIsHintedAt(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			var said strings.Builder
-			w := &Executor{Err: &said, flags: Options{Results: c.directory},
-				campaign: &campaign.Campaign{Manifest: campaign.Manifest{ID: "x", Plan: three(), Chosen: []string{"a", "b", "c"}}}}
-			w.hint(c.results)
-			if said.String() != c.want {
-				t.Errorf("%q, want %q", said.String(), c.want)
+			var stderr strings.Builder
+			x := &Executor{Err: &stderr, flags: Options{Results: c.directory},
+				campaign: &campaign.Campaign{Manifest: campaign.Manifest{ID: "x", Plan: threeCellPlan(), SelectedCells: []string{"a", "b", "c"}}}}
+			x.printResumeHint(c.results)
+			if stderr.String() != c.want {
+				t.Errorf("%q, want %q", stderr.String(), c.want)
 			}
 		})
 	}

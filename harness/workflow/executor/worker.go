@@ -18,7 +18,7 @@ import (
 
 // RunShard runs one shard inside a Job's pod and writes the recordings to log as frames. It retries
 // each invalid run once. newEngine creates the engine for each attempt.
-func RunShard(ctx context.Context, log io.Writer, left []campaign.Left, parallel int, newEngine func(results string) (*engine.Engine, error)) error {
+func RunShard(ctx context.Context, log io.Writer, left []campaign.PendingRun, parallel int, newEngine func(results string) (*engine.Engine, error)) error {
 	results, err := os.MkdirTemp("", "results")
 	if err != nil {
 		return &exit.Error{Code: exit.Invalid, Err: err}
@@ -30,7 +30,7 @@ func RunShard(ctx context.Context, log io.Writer, left []campaign.Left, parallel
 		if err != nil {
 			return exit.UsageError(err)
 		}
-		if left, err = (&shift{Engine: e, frames: frames, last: last}).runAll(ctx, left, parallel); err != nil {
+		if left, err = (&attempt{Engine: e, frames: frames, last: last}).runAll(ctx, left, parallel); err != nil {
 			return err
 		}
 	}
@@ -38,7 +38,7 @@ func RunShard(ctx context.Context, log io.Writer, left []campaign.Left, parallel
 }
 
 // An attempt is one try at the runs of a shard.
-type shift struct {
+type attempt struct {
 	*engine.Engine
 	frames *job.Writer
 	// last is set for the final attempt, which also sends invalid runs.
@@ -46,31 +46,31 @@ type shift struct {
 }
 
 // errRetry marks a run that the next attempt repeats.
-var errAgain = errors.New("to be run again")
+var errRetry = errors.New("to be run again")
 
-func (s *shift) runAll(ctx context.Context, left []campaign.Left, parallel int) (again []campaign.Left, err error) {
-	runs := suiteOf(left, parallel, s.run)
+func (s *attempt) runAll(ctx context.Context, left []campaign.PendingRun, parallel int) (again []campaign.PendingRun, err error) {
+	runs := suiteForRuns(left, parallel, s.run)
 	for _, c := range runs.Plan.Cells {
-		for _, r := range engine.Requests(c) {
+		for _, r := range engine.BuildRequests(c) {
 			if !s.Builder.Cached(r) {
 				return nil, exit.UsageError(fmt.Errorf("it lacks %s", strings.TrimSpace(r.Component+" "+r.Version)))
 			}
 		}
 	}
-	s.Expect(runs.Plan.Cells)
-	results, err := runs.All(ctx)
+	s.AnnounceCells(runs.Plan.Cells)
+	results, err := runs.RunAll(ctx)
 	if err = errors.Join(err, s.Close(context.WithoutCancel(ctx)), ctx.Err()); err != nil {
 		return nil, &exit.Error{Code: exit.Worst(exit.ForFailure(ctx, err)), Err: err}
 	}
 	for _, r := range results {
-		if errors.Is(r.Err, errAgain) {
-			again = append(again, campaign.Left{Cell: r.Cell, Repetition: r.Repetition})
+		if errors.Is(r.Err, errRetry) {
+			again = append(again, campaign.PendingRun{Cell: r.Cell, Repetition: r.Repetition})
 		}
 	}
 	return again, nil
 }
 
-func (s *shift) run(ctx context.Context, c plan.Cell, repetition int) (*engine.Outcome, error) {
+func (s *attempt) run(ctx context.Context, c plan.Cell, repetition int) (*engine.RunResult, error) {
 	frame := job.Frame{Cell: c.Name, Repetition: repetition}
 	if err := s.frames.Write(frame); err != nil {
 		return nil, err
@@ -80,7 +80,7 @@ func (s *shift) run(ctx context.Context, c plan.Cell, repetition int) (*engine.O
 		defer os.RemoveAll(string(out.Dir))
 	}
 	if evicted := errors.Is(ctx.Err(), context.Canceled); evicted || !s.last && (err != nil || out.Run.Verdict.Outcome == judge.Invalid) {
-		return nil, errAgain
+		return nil, errRetry
 	}
 	if err == nil {
 		frame.Recording, err = os.ReadFile(out.Dir.File(engine.RecordingFile))

@@ -98,7 +98,7 @@ func ForResult(r suite.Result) []int {
 	if r.Outcome != nil && r.Outcome.Cleanup != nil {
 		out = append(out, Cleanup)
 	}
-	if cluster.LeftOf(r.Err) != nil {
+	if cluster.AsCleanupError(r.Err) != nil {
 		out = append(out, Cleanup)
 	}
 	_, aborted := errors.AsType[*engine.AbortError](r.Err)
@@ -121,7 +121,7 @@ func ForFailure(ctx context.Context, err error) []int {
 	if ctx.Err() != nil {
 		out = append(out, Aborted)
 	}
-	if cluster.LeftOf(err) != nil {
+	if cluster.AsCleanupError(err) != nil {
 		out = append(out, Cleanup)
 	}
 	return out
@@ -144,8 +144,8 @@ func BuildError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return &Error{Code: Aborted, Err: fmt.Errorf("interrupted while building: %w", err)}
 	}
-	if told, ok := errors.AsType[*Error](err); ok {
-		return told
+	if coded, ok := errors.AsType[*Error](err); ok {
+		return coded
 	}
 	return UsageError(err)
 }
@@ -156,11 +156,11 @@ var ErrRunMissing = errors.New("no piece has it")
 // ResumeError assigns an exit code to an error from resuming a campaign: Refused if another process
 // holds the campaign or its plan has changed, otherwise the error's own code or Usage.
 func ResumeError(err error) error {
-	if told, ok := errors.AsType[*Error](err); ok {
-		return told
+	if coded, ok := errors.AsType[*Error](err); ok {
+		return coded
 	}
-	_, held := errors.AsType[*campaign.HeldError](err)
-	_, differs := errors.AsType[*campaign.DiffersError](err)
+	_, held := errors.AsType[*campaign.LockedError](err)
+	_, differs := errors.AsType[*campaign.MismatchError](err)
 	if held || differs {
 		return &Error{Code: Refused, Err: err}
 	}
@@ -171,7 +171,7 @@ func ResumeError(err error) error {
 // the cluster is not trusted, otherwise Usage, as for an unreadable kubeconfig or an unreachable
 // server.
 func AccessError(err error) error {
-	if _, ok := errors.AsType[*trust.Refusal](err); ok {
+	if _, ok := errors.AsType[*trust.RefusalError](err); ok {
 		return &Error{Code: Refused, Err: err}
 	}
 	return UsageError(err)

@@ -35,12 +35,12 @@ func TestTheWorstCodeWins(t *testing.T) {
 	}
 }
 
-func TestCodesOfAnEnvironmentThatFailed(t *testing.T) {
+func TestForFailure(t *testing.T) {
 	t.Parallel()
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	failed := errors.New("not ready")
-	left := errors.Join(failed, &cluster.LeftError{What: "cluster c", Err: errors.New("no answer")})
+	left := errors.Join(failed, &cluster.CleanupError{Resources: "cluster c", Err: errors.New("no answer")})
 	for name, c := range map[string]struct {
 		ctx  context.Context
 		err  error
@@ -57,12 +57,12 @@ func TestCodesOfAnEnvironmentThatFailed(t *testing.T) {
 	}
 }
 
-func TestCodesOfARun(t *testing.T) {
+func TestForResult(t *testing.T) {
 	t.Parallel()
-	outcome := func(o judge.Outcome, cleanup error) *engine.Outcome {
-		return &engine.Outcome{Run: report.Run{Verdict: judge.Verdict{Outcome: o}}, Cleanup: cleanup}
+	outcome := func(o judge.Outcome, cleanup error) *engine.RunResult {
+		return &engine.RunResult{Run: report.RunData{Verdict: judge.Verdict{Outcome: o}}, Cleanup: cleanup}
 	}
-	left := &cluster.LeftError{What: "a process", Err: errors.New("it does not end")}
+	left := &cluster.CleanupError{Resources: "a process", Err: errors.New("it does not end")}
 	for name, c := range map[string]struct {
 		result suite.Result
 		want   int

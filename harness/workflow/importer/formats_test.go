@@ -55,8 +55,8 @@ func gaugeData(labels string, extra func(minute int) int) string {
 	return `{"resultType":"matrix","result":[` + strings.Join(all, ",") + "]}"
 }
 
-func readFleet(text string) (fleet scenario.Fleet, err error) {
-	h, _, err := importer.Record(files(text), importer.Known{}, "")
+func readFleet(text string) (fleet scenario.GaugeData, err error) {
+	h, _, err := importer.Import(files(text), importer.Options{}, "")
 	if err == nil {
 		err = json.Unmarshal(h.Params, &fleet)
 	}
@@ -106,7 +106,7 @@ func TestGaugeExports(t *testing.T) {
 				return
 			}
 			notes := strings.Join(got.Notes, "\n")
-			if err != nil || len(got.Replicas) != 3 || len(got.Readings) != 10 || got.Step != time.Minute || got.First != sumAt(0) || got.Last != sumAt(9) {
+			if err != nil || len(got.Replicas) != 3 || len(got.SampleTimes) != 10 || got.Step != time.Minute || got.First != sumAt(0) || got.Last != sumAt(9) {
 				t.Errorf("got %+v, %v", got, err)
 			}
 			if !strings.Contains(notes, c.note) || c.note == "" && notes != "" {
@@ -120,7 +120,7 @@ func TestGaugeExports(t *testing.T) {
 func TestDoubtfulSeriesStayPods(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		still("2,1,1"): `"a" is counted as a pod, but always equals the sum`,
+		constantGauges("2,1,1"): `"a" is counted as a pod, but always equals the sum`,
 		"Time,a,b,c\n1,10,20,30\n2,11,21,31\n3,12,22,32\n4,13,23,33": `"b" is counted as a pod, but always equals the mean`,
 		"Time,a,b,c\n1,10.000,20.000,40.000\n2,11.000,21.000,41.000": "",
 		"Time,max-1,sumo,all-2\n1,10,20,40\n2,11,21,41":              "",
@@ -134,9 +134,9 @@ func TestDoubtfulSeriesStayPods(t *testing.T) {
 
 func TestLogExports(t *testing.T) {
 	t.Parallel()
-	raw, known := logOf(t, rollback)
+	raw, opts := logOf(t, rollback)
 	raw = slices.DeleteFunc(raw, func(line string) bool { return !json.Valid([]byte(line)) })
-	known.Version = "v1.8.2"
+	opts.Version = "v1.8.2"
 	type object = map[string]any
 	entries := func(wrap func(entry object, line string) object) (out []object) {
 		for _, line := range raw {
@@ -179,7 +179,7 @@ func TestLogExports(t *testing.T) {
 		return object{"_source": object{"message": line, "event": object{"original": line}}}
 	})
 	standby := "[pod/b/c] " + `time="2020-01-01T00:00:00Z" level=info msg="New leader elected: a"`
-	want, _, err := importer.Record(files(strings.Join(raw, "\n")), known, "")
+	want, _, err := importer.Import(files(strings.Join(raw, "\n")), opts, "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -203,7 +203,7 @@ func TestLogExports(t *testing.T) {
 		"CR alone":             strings.Join(raw, "\r"),
 		"leader, then standby": "[pod/a/c] " + strings.Join(raw, "\n[pod/a/c] ") + "\n" + standby,
 	} {
-		if got, _, err := importer.Record(files(text), known, ""); err != nil || string(got.Params) != string(want.Params) || got.Cell != want.Cell {
+		if got, _, err := importer.Import(files(text), opts, ""); err != nil || string(got.Params) != string(want.Params) || got.Cell != want.Cell {
 			t.Errorf("%s: got %s %.200s, %v; want %s %.200s", name, got.Cell, got.Params, err, want.Cell, want.Params)
 		}
 	}

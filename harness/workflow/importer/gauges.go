@@ -13,15 +13,15 @@ import (
 )
 
 // maxTimeSpan limits the imported time range, because the model simulates every connection in it.
-const longest = 24 * time.Hour
+const maxTimeSpan = 24 * time.Hour
 
 // readGauges derives istiod's replicas and their connection imbalance over time.
-func readGauges(files []File, known Known) (account, error) {
+func readGauges(files []File, opts Options) (parsedInput, error) {
 	all, notes := table{}, []string(nil)
 	for _, f := range files {
 		t, more, err := tableOf(f)
 		if err != nil {
-			return account{}, err
+			return parsedInput{}, err
 		}
 		notes = append(notes, more...)
 		for at, row := range t {
@@ -31,23 +31,23 @@ func readGauges(files []File, known Known) (account, error) {
 	}
 	suspects, err := all.checkAggregates()
 	if err != nil {
-		return account{}, fmt.Errorf("%s: %w", names(files), err)
+		return parsedInput{}, fmt.Errorf("%s: %w", names(files), err)
 	}
-	times, pods := all.whole()
+	times, pods := all.completeTimes()
 	switch {
 	case pods == 1:
-		return account{}, fmt.Errorf("%s has one series, expected one a pod: Grafana exports all with \"Series joined by time\"", names(files))
+		return parsedInput{}, fmt.Errorf("%s has one series, expected one a pod: Grafana exports all with \"Series joined by time\"", names(files))
 	case len(times) < 2:
-		return account{}, fmt.Errorf("%s has fewer than two readings with connections, expected sum by (pod) (pilot_xds) over a range of time", names(files))
-	case time.UnixMilli(times[len(times)-1]).Sub(time.UnixMilli(times[0])) > longest:
-		return account{}, fmt.Errorf("%s covers more than a day, expected the hours around what happened", names(files))
+		return parsedInput{}, fmt.Errorf("%s has fewer than two readings with connections, expected sum by (pod) (pilot_xds) over a range of time", names(files))
+	case time.UnixMilli(times[len(times)-1]).Sub(time.UnixMilli(times[0])) > maxTimeSpan:
+		return parsedInput{}, fmt.Errorf("%s covers more than a day, expected the hours around what happened", names(files))
 	}
-	g := gauges{Fleet: imported.Fleet{ConnectionAge: scenario.Duration(known.ConnectionAge), RequestLimit: known.RequestLimit, Notes: append(notes, suspects...)}}
+	g := gauges{GaugeData: imported.GaugeData{ConnectionAge: scenario.Duration(opts.ConnectionAge), RequestLimit: opts.RequestLimit, Notes: append(notes, suspects...)}}
 	var steps []time.Duration
 	for i, at := range times {
 		g.read(time.Duration(at-times[0])*time.Millisecond, all[at])
 		if i > 0 {
-			steps = append(steps, g.Readings[i]-g.Readings[i-1])
+			steps = append(steps, g.SampleTimes[i]-g.SampleTimes[i-1])
 		}
 	}
 	slices.Sort(steps)
@@ -56,12 +56,12 @@ func readGauges(files []File, known Known) (account, error) {
 	if n := len(all) - len(times); n > 0 {
 		limits += fmt.Sprintf("; %d readings that lack a pod or have no connection are left out", n)
 	}
-	return account{scenario: imported.Gauges{}, params: g.Fleet, about: "istiod", limits: limits, base: time.UnixMilli(times[0]), write: g.facts.write}, nil
+	return parsedInput{scenario: imported.GaugesScenario{}, params: g.GaugeData, about: "istiod", limits: limits, base: time.UnixMilli(times[0]), write: g.facts.write}, nil
 }
 
 // completeTimes returns the times that have connections and no gap in any pod's series, and the
 // number of pods.
-func (t table) whole() (times []int64, pods int) {
+func (t table) completeTimes() (times []int64, pods int) {
 	times = slices.Sorted(maps.Keys(t))
 	first, last := map[string]int64{}, map[string]int64{}
 	for _, at := range times {
@@ -91,16 +91,16 @@ func total(row map[string]int) (n int) {
 
 // gauges accumulates the scenario's parameters and records, one sample at a time.
 type gauges struct {
-	imported.Fleet
-	facts  facts
+	imported.GaugeData
+	facts  recordList
 	before map[string]int
 }
 
 func (g *gauges) read(at time.Duration, row map[string]int) {
-	reading := len(g.Readings)
+	reading := len(g.SampleTimes)
 	cov, hottest, _ := connmodel.Unevenness(slices.Sorted(maps.Values(row)))
-	g.Readings, g.Last, g.Hottest = append(g.Readings, at), total(row), max(g.Hottest, hottest)
-	if g.Most = max(g.Most, g.Last); reading == 0 {
+	g.SampleTimes, g.Last, g.MaxOverMean = append(g.SampleTimes, at), total(row), max(g.MaxOverMean, hottest)
+	if g.Peak = max(g.Peak, g.Last); reading == 0 {
 		g.First, g.FirstCoV = g.Last, cov
 	}
 	for i, r := range g.Replicas {
@@ -111,12 +111,12 @@ func (g *gauges) read(at time.Duration, row map[string]int) {
 		}
 	}
 	for _, pod := range slices.Sorted(maps.Keys(row)) {
-		if !slices.ContainsFunc(g.Replicas, func(r imported.Replica) bool { return r.Name == pod && r.To == reading }) {
-			g.Replicas = append(g.Replicas, imported.Replica{Name: pod, From: reading, To: reading})
+		if !slices.ContainsFunc(g.Replicas, func(r imported.ReplicaSpan) bool { return r.Name == pod && r.To == reading }) {
+			g.Replicas = append(g.Replicas, imported.ReplicaSpan{Name: pod, From: reading, To: reading})
 		}
 		g.facts = append(g.facts, sample(at, series.ConnectionsToName(pod), float64(row[pod])))
 	}
-	g.facts = append(g.facts, sample(at, series.CoVName, 100*cov), sample(at, series.MaxMeanName, hottest), sample(at, series.ConnectedName, float64(g.Last)))
+	g.facts = append(g.facts, sample(at, series.CoVName, 100*cov), sample(at, series.MaxOverMeanName, hottest), sample(at, series.ConnectedName, float64(g.Last)))
 	g.before = row
 }
 

@@ -25,7 +25,7 @@ type File struct {
 }
 
 // Options holds information that the user supplies with the files. All fields are optional.
-type Known struct {
+type Options struct {
 	// Name selects a Rollout as NAME or NAMESPACE/NAME. Revision selects one of its updates.
 	Name     string
 	Revision int
@@ -48,7 +48,7 @@ const (
 )
 
 // signatures identifies a file's kind by its content. The first match wins.
-var signs = []struct {
+var signatures = []struct {
 	Kind
 	*regexp.Regexp
 }{
@@ -62,7 +62,7 @@ var signs = []struct {
 // kind detects the kind of a file from its start, and returns "" if it is unknown.
 func (f File) kind() Kind {
 	start := f.Text[:min(len(f.Text), 1<<20)]
-	for _, s := range signs {
+	for _, s := range signatures {
 		if s.Match(start) {
 			return s.Kind
 		}
@@ -119,7 +119,7 @@ func KindOf(files []File) (Kind, error) {
 }
 
 // parsedInput is the content of a recording, as extracted from the input files.
-type account struct {
+type parsedInput struct {
 	scenario scenario.Scenario
 	params   any
 	// about names the workload, and limits describes the precision of the data.
@@ -132,11 +132,11 @@ type account struct {
 }
 
 // DrillName is the drill name of all imported recordings.
-const Drill = "import"
+const DrillName = "import"
 
 // Import converts the files into a recording and returns its header and content. reckon is the
-// version to put into the header. The error wraps infer.ErrNothing if nothing happens in the files.
-func Record(files []File, known Known, reckon string) (recording.Header, []byte, error) {
+// version to put into the header. The error wraps infer.ErrNoMoves if nothing happens in the files.
+func Import(files []File, opts Options, reckon string) (recording.Header, []byte, error) {
 	kind, err := KindOf(files)
 	if err != nil {
 		return recording.Header{}, nil, err
@@ -145,16 +145,16 @@ func Record(files []File, known Known, reckon string) (recording.Header, []byte,
 	for i := range files {
 		files[i].Text = normalizeNewlines(files[i].Text)
 	}
-	a, err := map[Kind]func([]File, Known) (account, error){Log: readLog, Watch: readWatch, Gauges: readGauges}[kind](files, known)
+	a, err := map[Kind]func([]File, Options) (parsedInput, error){Log: readLog, Watch: readWatch, Gauges: readGauges}[kind](files, opts)
 	if err != nil {
 		return recording.Header{}, nil, err
 	}
 	h := recording.Header{
-		RunID: Drill + "-" + a.base.UTC().Format("20060102T150405Z"), Drill: Drill, Cell: fmt.Sprintf("%s[%s]", Drill, a.about), Repetition: 1,
+		RunID: DrillName + "-" + a.base.UTC().Format("20060102T150405Z"), Drill: DrillName, Cell: fmt.Sprintf("%s[%s]", DrillName, a.about), Repetition: 1,
 		Scenario: a.scenario.Name(), Gate: map[string]string{"claims": "fail", "guards": "report"}, Base: a.base.UTC(), Reckon: reckon,
 		Components: []recording.Component{},
 		Cluster: recording.Cluster{
-			Provider: cluster.Existing.Name, Offers: []string{string(cluster.Observed)}, Fidelity: fmt.Sprintf("imported from %s: %s", kind, a.limits),
+			Provider: cluster.Existing.Name, Capabilities: []string{string(cluster.ObserveOnly)}, Fidelity: fmt.Sprintf("imported from %s: %s", kind, a.limits),
 			Facts: map[string]string{"files": names(files)},
 		},
 	}
@@ -178,24 +178,24 @@ func record(h recording.Header, write func(*recording.Writer) error) ([]byte, er
 }
 
 // recordList holds a recording's records in order.
-type facts []recording.Fact
+type recordList []recording.Record
 
 // add appends a record. It keeps times strictly increasing, because the input's order is more
 // precise than its timestamps.
-func (all *facts) add(at time.Duration, f recording.Fact) {
+func (all *recordList) add(at time.Duration, f recording.Record) {
 	f.T = max(int64(at), all.end())
 	*all = append(*all, f)
 }
 
 // end returns a time just after the last record.
-func (all facts) end() int64 {
+func (all recordList) end() int64 {
 	if len(all) == 0 {
 		return 0
 	}
 	return all[len(all)-1].T + int64(time.Microsecond)
 }
 
-func (all facts) write(w *recording.Writer) error {
+func (all recordList) write(w *recording.Writer) error {
 	for _, f := range all {
 		if err := w.Append(f); err != nil {
 			return err
@@ -204,8 +204,8 @@ func (all facts) write(w *recording.Writer) error {
 	return w.Close(all.end())
 }
 
-func sample(at time.Duration, name string, value float64) recording.Fact {
-	return recording.Fact{T: int64(at), Sample: &recording.Sample{Series: name, Value: value}}
+func sample(at time.Duration, name string, value float64) recording.Record {
+	return recording.Record{T: int64(at), Sample: &recording.Sample{Series: name, Value: value}}
 }
 
 func names(files []File) string {

@@ -47,13 +47,13 @@ func files(texts ...string) []importer.File {
 	return out
 }
 
-func imported(t *testing.T, known importer.Known, texts ...string) judge.Verdict {
+func imported(t *testing.T, opts importer.Options, texts ...string) judge.Verdict {
 	t.Helper()
-	h, recorded, err := importer.Record(files(texts...), known, "test")
+	h, recorded, err := importer.Import(files(texts...), opts, "test")
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, err := (&engine.Engine{Results: t.TempDir(), Clock: clock.RealClock{}}).Adopt(plan.Cell{Name: h.Cell}, 1, recorded)
+	out, err := (&engine.Engine{Results: t.TempDir(), Clock: clock.RealClock{}}).ImportRun(plan.Cell{Name: h.Cell}, 1, recorded)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +61,7 @@ func imported(t *testing.T, known importer.Known, texts ...string) judge.Verdict
 }
 
 // statuses returns the status of each claim and guard by ID.
-func answers(v judge.Verdict) map[string]judge.Status {
+func statuses(v judge.Verdict) map[string]judge.Status {
 	out := map[string]judge.Status{}
 	for _, c := range v.Claims {
 		out[c.ID] = c.Status
@@ -80,7 +80,7 @@ func weights(v judge.Verdict) string {
 }
 
 // eachRun runs a subtest for a sample of the baselines that match the patterns.
-func eachRun(t *testing.T, do func(t *testing.T, dir string, own report.Run), patterns ...string) {
+func eachRun(t *testing.T, do func(t *testing.T, dir string, own report.RunData), patterns ...string) {
 	for _, pattern := range patterns {
 		dirs := must(filepath.Glob(baselines + pattern))
 		if len(dirs) == 0 {
@@ -89,24 +89,24 @@ func eachRun(t *testing.T, do func(t *testing.T, dir string, own report.Run), pa
 		for _, dir := range enginetest.Sample(dirs) {
 			t.Run(filepath.Base(dir), func(t *testing.T) {
 				t.Parallel()
-				do(t, dir, must(engine.Judge(engine.RunDir(dir), engine.Prediction)))
+				do(t, dir, must(engine.Judge(engine.RunDir(dir), engine.PredictFromHeader)))
 			})
 		}
 	}
 }
 
 // exported returns a run's gauges at 15 s intervals, as Grafana CSV and as Prometheus JSON.
-func exported(r report.Run, phase time.Duration) (csv, matrix string) {
+func exported(r report.RunData, phase time.Duration) (csv, matrix string) {
 	in, _ := r.Set.Resolve(series.Window{From: connections.StepSteady, To: connections.StepWatch})
 	csv = `"Time"`
-	for _, replica := range r.Set.Fleet.Replicas {
+	for _, replica := range r.Set.Mesh.Replicas {
 		csv += fmt.Sprintf(`,"{pod=""%s""}"`, replica.Name)
 	}
 	values := map[string][][2]any{}
 	for at := in.From + phase; at <= in.To; at += 15 * time.Second {
 		millis := r.Header.Base.Add(at).UnixMilli()
 		csv += fmt.Sprintf("\r\n%d", millis)
-		for _, replica := range r.Set.Fleet.Replicas {
+		for _, replica := range r.Set.Mesh.Replicas {
 			if csv += ","; slices.ContainsFunc(replica.Ready, func(in series.Interval) bool { return in.Contains(at) }) {
 				p, _ := must(r.Set.Get(series.ConnectionsToName(replica.Name))).At(at)
 				csv, values[replica.Name] = csv+p.Value.String(), append(values[replica.Name], [2]any{float64(millis) / 1000, p.Value.String()})
@@ -120,27 +120,27 @@ func exported(r report.Run, phase time.Duration) (csv, matrix string) {
 	return csv, fmt.Sprintf(`{"status":"success","data":{"resultType":"matrix","result":%s}}`, must(json.Marshal(result)))
 }
 
-func TestGaugesGiveTheRecordingsOwnAnswersOrNone(t *testing.T) {
+func TestImportedGaugesAgreeWithRecording(t *testing.T) {
 	t.Parallel()
 	step := 9 * time.Second // each phase runs the model 2,000 times
-	if tier.Wide.Wanted() {
+	if tier.Wide.Enabled() {
 		step = 3 * time.Second
 	}
-	eachRun(t, func(t *testing.T, _ string, own report.Run) {
-		var f connections.Fleet
+	eachRun(t, func(t *testing.T, _ string, own report.RunData) {
+		var f connections.MeshParams
 		must(0, json.Unmarshal(own.Header.Params, &f))
-		known := importer.Known{ConnectionAge: f.ConnectionAge.Std(), RequestLimit: f.RequestLimit}
+		opts := importer.Options{ConnectionAge: f.ConnectionAge.Std(), RequestLimit: f.RequestLimit}
 		for phase := time.Duration(0); phase < 15*time.Second; phase += step {
 			csv, matrix := exported(own, phase)
-			v := imported(t, known, csv)
-			got, want := answers(v), answers(own.Verdict)
-			if other := answers(imported(t, known, matrix)); !maps.Equal(got, other) {
+			v := imported(t, opts, csv)
+			got, want := statuses(v), statuses(own.Verdict)
+			if other := statuses(imported(t, opts, matrix)); !maps.Equal(got, other) {
 				t.Errorf("from %s on: Grafana's shape gives %v, and Prometheus' %v", phase, got, other)
 			}
 			for id, status := range want {
-				if _, asked := got[id]; asked && got[id] != status {
+				if _, evaluated := got[id]; evaluated && got[id] != status {
 					t.Errorf("from %s on: %s is %s, and in the recording %s: %v", phase, id, got[id], status, v.Reasons)
-				} else if !asked && !strings.Contains(strings.Join(v.Notes, "\n"), id) {
+				} else if !evaluated && !strings.Contains(strings.Join(v.Notes, "\n"), id) {
 					t.Errorf("from %s on: %s is neither answered nor listed", phase, id)
 				}
 			}
@@ -149,7 +149,7 @@ func TestGaugesGiveTheRecordingsOwnAnswersOrNone(t *testing.T) {
 }
 
 // constantGauges returns an hour of CSV in which every row is the same.
-func still(row string) string {
+func constantGauges(row string) string {
 	text := "Time,a,b,c\n"
 	for minute := range 60 {
 		text += fmt.Sprintf("2026-03-01 14:%02d:00,%s\n", minute, row)
@@ -157,11 +157,11 @@ func still(row string) string {
 	return text
 }
 
-func TestWhatGaugesAnswer(t *testing.T) {
+func TestGaugeVerdicts(t *testing.T) {
 	t.Parallel()
-	csv, _ := exported(must(engine.Judge(incident, engine.Prediction)), 0)
+	csv, _ := exported(must(engine.Judge(incident, engine.PredictFromHeader)), 0)
 	type are = map[string]judge.Status
-	const hottest = "guard " + connections.HottestGuard
+	const hottest = "guard " + connections.HottestReplicaGuard
 	for name, c := range map[string]struct {
 		text string
 		age  time.Duration
@@ -170,58 +170,58 @@ func TestWhatGaugesAnswer(t *testing.T) {
 		"the incident":         {csv, time.Minute, are{"spread": judge.Held, hottest: judge.Broken}},
 		"with another age":     {csv, 30 * time.Minute, are{"spread": judge.Broken, hottest: judge.Broken}},
 		"with no age":          {csv, 0, are{hottest: judge.Broken}},
-		"even":                 {still("100,104,95"), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
-		"for Excel":            {"sep=;\r\n" + strings.ReplaceAll(still("100,104,95"), ",", ";"), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
-		"a scrape that failed": {strings.Replace(still("100,104,95"), "30:00,100", "30:00,", 1), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
-		"with a total":         {strings.Replace(still("100,104,204"), ",c", ",Total", 1), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
-		"an hour that lacks":   {strings.ReplaceAll(still("100,104,95"), "14:5", "15:5"), time.Hour, are{}},
-		"proxies that stick":   {still("280,10,10"), 15 * time.Minute, are{"even-again": judge.Broken, hottest: judge.Broken}},
+		"even":                 {constantGauges("100,104,95"), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
+		"for Excel":            {"sep=;\r\n" + strings.ReplaceAll(constantGauges("100,104,95"), ",", ";"), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
+		"a scrape that failed": {strings.Replace(constantGauges("100,104,95"), "30:00,100", "30:00,", 1), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
+		"with a total":         {strings.Replace(constantGauges("100,104,204"), ",c", ",Total", 1), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
+		"an hour that lacks":   {strings.ReplaceAll(constantGauges("100,104,95"), "14:5", "15:5"), time.Hour, are{}},
+		"proxies that stick":   {constantGauges("280,10,10"), 15 * time.Minute, are{"even-again": judge.Broken, hottest: judge.Broken}},
 	} {
-		if v := imported(t, importer.Known{ConnectionAge: c.age}, c.text); !maps.Equal(answers(v), c.want) {
-			t.Errorf("%s: %v, want %v: %v", name, answers(v), c.want, v.Reasons)
+		if v := imported(t, importer.Options{ConnectionAge: c.age}, c.text); !maps.Equal(statuses(v), c.want) {
+			t.Errorf("%s: %v, want %v: %v", name, statuses(v), c.want, v.Reasons)
 		}
 	}
 }
 
 // logOf returns a recording's controller log and the options that a user would supply.
-func logOf(t *testing.T, dir string) ([]string, importer.Known) {
-	tape := enginetest.Load(t, dir)
+func logOf(t *testing.T, dir string) ([]string, importer.Options) {
+	rec := enginetest.Load(t, dir)
 	var lines []string
-	for _, f := range tape.Facts {
+	for _, f := range rec.Facts {
 		if f.Log != nil && f.Log.Component == "argo-rollouts" {
 			lines = append(lines, f.Log.Line)
 		}
 	}
-	known := importer.Known{Rollout: &rollout.Params{AbortDelay: -1}}
-	must(0, json.Unmarshal(tape.Header.Params, known.Rollout))
-	return lines, known
+	opts := importer.Options{Rollout: &rollout.Params{AbortDelay: -1}}
+	must(0, json.Unmarshal(rec.Header.Params, opts.Rollout))
+	return lines, opts
 }
 
 func TestALogGivesTheWeightsOfItsRollback(t *testing.T) {
 	t.Parallel()
-	eachRun(t, func(t *testing.T, dir string, own report.Run) {
-		lines, known := logOf(t, dir)
-		v := imported(t, known, strings.Join(lines, "\n"))
-		if v.Outcome != judge.Pass || weights(v) != weights(own.Verdict) || answers(v)["guard overload"] != answers(own.Verdict)["guard overload"] {
-			t.Errorf("%s with %q and %v, and the recording has %q: %v %v", v.Outcome, weights(v), answers(v), weights(own.Verdict), v.Reasons, v.Notes)
+	eachRun(t, func(t *testing.T, dir string, own report.RunData) {
+		lines, opts := logOf(t, dir)
+		v := imported(t, opts, strings.Join(lines, "\n"))
+		if v.Outcome != judge.Pass || weights(v) != weights(own.Verdict) || statuses(v)["guard overload"] != statuses(own.Verdict)["guard overload"] {
+			t.Errorf("%s with %q and %v, and the recording has %q: %v %v", v.Outcome, weights(v), statuses(v), weights(own.Verdict), v.Reasons, v.Notes)
 		}
 	}, "rollback-versions/rollback-window-argo*")
 }
 
-func TestNoLogOfAControllerThatDidAsPredictedIsRed(t *testing.T) {
+func TestLogsOfPassingRunsDoNotFail(t *testing.T) {
 	t.Parallel()
-	eachRun(t, func(t *testing.T, dir string, own report.Run) {
-		lines, known := logOf(t, dir)
-		v := imported(t, known, strings.Join(lines, "\n"))
-		if v.Outcome == judge.Fail || answers(v)["guard overload"] == judge.Broken && answers(own.Verdict)["guard overload"] == judge.Held {
-			t.Error(answers(v), v.Reasons, v.Notes)
+	eachRun(t, func(t *testing.T, dir string, own report.RunData) {
+		lines, opts := logOf(t, dir)
+		v := imported(t, opts, strings.Join(lines, "\n"))
+		if v.Outcome == judge.Fail || statuses(v)["guard overload"] == judge.Broken && statuses(own.Verdict)["guard overload"] == judge.Held {
+			t.Error(statuses(v), v.Reasons, v.Notes)
 		}
 	}, "rollback-[cer]*/*", "rollouts-catalogue-?/canary-[ap][br][o][rm]*", "rollouts-catalogue-?/canary-s*")
 }
 
-func TestLogsAsPeopleHaveThem(t *testing.T) {
+func TestCommonLogFormats(t *testing.T) {
 	t.Parallel()
-	lines, known := logOf(t, rollback)
+	lines, opts := logOf(t, rollback)
 	text := func(line string) (out string) {
 		var fields map[string]any
 		_ = json.Unmarshal([]byte(line), &fields) // libraries log plain text
@@ -241,32 +241,32 @@ func TestLogsAsPeopleHaveThem(t *testing.T) {
 		for i := range lines {
 			all.WriteString(shape(i) + "\n")
 		}
-		if v := imported(t, known, all.String()); v.Outcome != judge.Pass || weights(v) != "0 → 100 → 0" || *v.Guards[0].Worst != 20 {
+		if v := imported(t, opts, all.String()); v.Outcome != judge.Pass || weights(v) != "0 → 100 → 0" || *v.Guards[0].Worst != 20 {
 			t.Errorf("%s: %s with %q, %+v", name, v.Outcome, weights(v), v.Guards)
 		}
 	}
 	whole := strings.Join(lines, "\n")
-	if v := imported(t, known, strings.ReplaceAll(whole, "{Weight:100,", "{Weight:70,")); v.Outcome != judge.Fail {
+	if v := imported(t, opts, strings.ReplaceAll(whole, "{Weight:100,", "{Weight:70,")); v.Outcome != judge.Fail {
 		t.Errorf("another weight is %s", v.Outcome)
 	}
-	if v := imported(t, known, string(must(json.MarshalIndent(lines, "", " ")))); weights(v) != "0 → 100 → 0" {
+	if v := imported(t, opts, string(must(json.MarshalIndent(lines, "", " ")))); weights(v) != "0 → 100 → 0" {
 		t.Errorf("an array has %q", weights(v))
 	}
 	holed := slices.DeleteFunc(slices.Clone(lines), regexp.MustCompile(`New weights: \S+Canary:\w+\{Weight:100`).MatchString)
-	if v := imported(t, known, strings.Join(holed, "\n")); len(answers(v)) > 0 {
-		t.Errorf("a log that lacks a weight answers %v", answers(v))
+	if v := imported(t, opts, strings.Join(holed, "\n")); len(statuses(v)) > 0 {
+		t.Errorf("a log that lacks a weight answers %v", statuses(v))
 	}
-	if v := imported(t, importer.Known{}, whole); v.Outcome != judge.Undecided || !strings.Contains(fmt.Sprint(v.Notes), "weights 0 → 100 → 0") {
+	if v := imported(t, importer.Options{}, whole); v.Outcome != judge.Undecided || !strings.Contains(fmt.Sprint(v.Notes), "weights 0 → 100 → 0") {
 		t.Errorf("without a manifest: %s, %v", v.Outcome, v.Notes)
 	}
 }
 
 // watched returns the output of `kubectl get -w` for each kind.
-func watched(tape *enginetest.Tape, events bool, kinds ...string) []string {
+func watched(rec *enginetest.Recording, events bool, kinds ...string) []string {
 	out := make([]string, len(kinds))
 	for i, kind := range kinds {
 		var text strings.Builder
-		for _, f := range tape.Facts {
+		for _, f := range rec.Facts {
 			if f.Object == nil || !strings.HasPrefix(f.Object.Resource, strings.ToLower(kind)+"s") {
 				continue
 			}
@@ -282,22 +282,22 @@ func watched(tape *enginetest.Tape, events bool, kinds ...string) []string {
 	return slices.DeleteFunc(out, func(text string) bool { return text == "" })
 }
 
-func TestAWatchByKubectlIsJudgedAsOneOfOurs(t *testing.T) {
+func TestKubectlWatchAgreesWithRecording(t *testing.T) {
 	t.Parallel()
-	eachRun(t, func(t *testing.T, dir string, own report.Run) {
-		tape, known := enginetest.Load(t, dir), importer.Known{Version: own.Header.ModelVersions()["argo-rollouts"]}
-		v := imported(t, known, watched(tape, true, "Rollout", "ReplicaSet", "Service", "VirtualService", "DestinationRule")...)
-		if v.Outcome != judge.Pass || answers(v)["guard overload"] != answers(own.Verdict)["guard overload"] {
-			t.Errorf("%s, %v: %v", v.Outcome, answers(v), v.Reasons)
+	eachRun(t, func(t *testing.T, dir string, own report.RunData) {
+		rec, opts := enginetest.Load(t, dir), importer.Options{Version: own.Header.ModelVersions()["argo-rollouts"]}
+		v := imported(t, opts, watched(rec, true, "Rollout", "ReplicaSet", "Service", "VirtualService", "DestinationRule")...)
+		if v.Outcome != judge.Pass || statuses(v)["guard overload"] != statuses(own.Verdict)["guard overload"] {
+			t.Errorf("%s, %v: %v", v.Outcome, statuses(v), v.Reasons)
 		}
-		cut := watched(tape, true, "Rollout", "ReplicaSet", "VirtualService")
+		cut := watched(rec, true, "Rollout", "ReplicaSet", "VirtualService")
 		cut[2] = cut[2][:strings.Index(cut[2], "\n}")+2]
-		if _, _, err := importer.Record(files(append(cut, "")...), known, ""); strings.Contains(weights(v), "100") && !strings.Contains(fmt.Sprint(err), "was cut") {
+		if _, _, err := importer.Import(files(append(cut, "")...), opts, ""); strings.Contains(weights(v), "100") && !strings.Contains(fmt.Sprint(err), "was cut") {
 			t.Errorf("routes that end early: %v", err)
 		}
-		v = imported(t, known, watched(tape, false, "Rollout", "ReplicaSet")...)
-		if _, asked := answers(v)["guard overload"]; v.Outcome != judge.Pass || asked {
-			t.Errorf("without routes: %s, %v: %v", v.Outcome, answers(v), v.Reasons)
+		v = imported(t, opts, watched(rec, false, "Rollout", "ReplicaSet")...)
+		if _, evaluated := statuses(v)["guard overload"]; v.Outcome != judge.Pass || evaluated {
+			t.Errorf("without routes: %s, %v: %v", v.Outcome, statuses(v), v.Reasons)
 		}
 	}, "rollback-versions/rollback-window-argo*")
 }
@@ -326,25 +326,25 @@ var refused = map[string][]string{
 	"the watch failed here, and what came late":            {`{"type":"ERROR","object":{"kind":"Status"}}`},
 }
 
-func TestWhatCannotBeReadSaysWhy(t *testing.T) {
+func TestUnreadableInputErrors(t *testing.T) {
 	t.Parallel()
 	for want, texts := range refused {
-		if _, _, err := importer.Record(files(texts...), importer.Known{}, ""); err == nil || !strings.Contains(err.Error(), want) {
+		if _, _, err := importer.Import(files(texts...), importer.Options{}, ""); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", texts, err, want)
 		}
 	}
 }
 
 // FuzzImport checks that every accepted input can be judged.
-func FuzzRecord(f *testing.F) {
+func FuzzImport(f *testing.F) {
 	for _, texts := range refused {
 		f.Add(texts[0])
 	}
 	f.Add("Time,a,b,c\n1,20,30,\n16,,30,4\n31,,2,40")
-	known := importer.Known{Version: "v1.9.2", ConnectionAge: time.Hour}
+	opts := importer.Options{Version: "v1.9.2", ConnectionAge: time.Hour}
 	f.Fuzz(func(t *testing.T, text string) {
-		if _, _, err := importer.Record(files(text), known, ""); err == nil {
-			imported(t, known, text)
+		if _, _, err := importer.Import(files(text), opts, ""); err == nil {
+			imported(t, opts, text)
 		}
 	})
 }

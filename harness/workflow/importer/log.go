@@ -34,22 +34,22 @@ const (
 )
 
 // readLog extracts one update of one Rollout from controller logs.
-func readLog(files []File, known Known) (account, error) {
+func readLog(files []File, opts Options) (parsedInput, error) {
 	all, err := linesOf(files)
 	if err != nil {
-		return account{}, err
+		return parsedInput{}, err
 	}
-	lines, revision, err := updateIn(files, all, known)
+	lines, revision, err := updateIn(files, all, opts)
 	if err != nil {
-		return account{}, err
+		return parsedInput{}, err
 	}
-	t := teller{Update: imported.Update{Revision: revision, Rollout: known.Rollout}, counts: map[string]int{}}
+	t := logParser{RolloutUpdate: imported.RolloutUpdate{Revision: revision, Rollout: opts.Rollout}, counts: map[string]int{}}
 	for _, l := range lines {
-		t.survey(l)
+		t.classify(l)
 	}
 	t.conclude()
 	for _, l := range lines {
-		t.tell(l.Time.Sub(lines[0].Time), l)
+		t.recordLine(l.Time.Sub(lines[0].Time), l)
 	}
 	version := ""
 	for _, l := range all {
@@ -59,20 +59,20 @@ func readLog(files []File, known Known) (account, error) {
 		if m := starts.FindStringSubmatch(l.text); m != nil && !l.Time.After(lines[0].Time) {
 			version = m[1]
 		} else if m != nil {
-			t.Disturbed = "another controller took over on the way"
+			t.Interference = "another controller took over on the way"
 		}
 	}
-	if version != "" && known.Version != "" && version != known.Version {
-		return account{}, fmt.Errorf("--version is %s, and %s is of %s: leave it out", known.Version, names(files), version)
+	if version != "" && opts.Version != "" && version != opts.Version {
+		return parsedInput{}, fmt.Errorf("--version is %s, and %s is of %s: leave it out", opts.Version, names(files), version)
 	}
-	return account{
-		scenario: imported.Log{}, params: t.Update, about: fmt.Sprintf("%s,revision=%d", lines[0].about(), revision),
-		limits: "the order is exact, times are the log's", version: cmp.Or(known.Version, version), base: lines[0].Time, write: t.facts.write,
+	return parsedInput{
+		scenario: imported.LogScenario{}, params: t.RolloutUpdate, about: fmt.Sprintf("%s,revision=%d", lines[0].about(), revision),
+		limits: "the order is exact, times are the log's", version: cmp.Or(opts.Version, version), base: lines[0].Time, write: t.facts.write,
 	}, nil
 }
 
 // updateIn returns the log lines of the requested update, by default the last one.
-func updateIn(files []File, all []line, known Known) (lines []line, revision int, err error) {
+func updateIn(files []File, all []line, opts Options) (lines []line, revision int, err error) {
 	var rollouts []string
 	for _, l := range all {
 		if updated.MatchString(l.Msg) && l.Rollout != "" {
@@ -81,9 +81,9 @@ func updateIn(files []File, all []line, known Known) (lines []line, revision int
 	}
 	if len(rollouts) == 0 {
 		return nil, 0, fmt.Errorf("%s: %w: none of %d lines says %q; expected the log at level info, from before the update on. "+
-			"If the controller has several replicas, only the leader logs updates: use kubectl logs --all-pods", names(files), infer.ErrNothing, len(all), updateMessage)
+			"If the controller has several replicas, only the leader logs updates: use kubectl logs --all-pods", names(files), infer.ErrNoMoves, len(all), updateMessage)
 	}
-	name, err := choose(files, rollouts, known.Name)
+	name, err := choose(files, rollouts, opts.Name)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -99,7 +99,7 @@ func updateIn(files []File, all []line, known Known) (lines []line, revision int
 			updates[revision] = append(updates[revision], l)
 		}
 	}
-	if revision = cmp.Or(known.Revision, revision); updates[revision] == nil {
+	if revision = cmp.Or(opts.Revision, revision); updates[revision] == nil {
 		return nil, 0, fmt.Errorf("%s: %s is not updated to revision %d; --revision takes one of %v", names(files), name, revision, slices.Sorted(maps.Keys(updates)))
 	}
 	return updates[revision], revision, nil
@@ -118,9 +118,9 @@ func numbers(re *regexp.Regexp, text string) []int {
 
 // logParser reads an update's lines twice, because the load per pod depends on the replica count,
 // which appears only at the end.
-type teller struct {
-	imported.Update
-	facts facts
+type logParser struct {
+	imported.RolloutUpdate
+	facts recordList
 	// fromNothing is true if the canary started with zero pods.
 	fromNothing bool
 	// counts holds the replica counts from status patches. Once over is true, they no longer reveal
@@ -130,7 +130,7 @@ type teller struct {
 }
 
 // classify uses one line to determine the kind of update.
-func (t *teller) survey(l line) {
+func (t *logParser) classify(l line) {
 	if t.Promoted != "" {
 		return
 	}
@@ -143,18 +143,18 @@ func (t *teller) survey(l line) {
 	}
 	switch {
 	case l.Reason == "RolloutAborted", strings.Contains(l.Msg, "isAborted: true"):
-		t.Disturbed = "it was aborted"
+		t.Interference = "it was aborted"
 	case strings.Contains(l.Msg, "promoteFull: true"), t.Promoted == "Full promotion requested":
-		t.Disturbed = "somebody promoted it in full"
+		t.Interference = "somebody promoted it in full"
 	case strings.HasPrefix(l.Msg, "Canary steps change detected") && t.Replicas > 0:
-		t.Disturbed = "its steps were edited on the way"
+		t.Interference = "its steps were edited on the way"
 	}
 }
 
 // conclude fills in what classify could not determine.
-func (t *teller) conclude() {
+func (t *logParser) conclude() {
 	if !t.fromNothing {
-		t.Disturbed = cmp.Or(t.Disturbed, "the version had pods before, and the log does not say how many")
+		t.Interference = cmp.Or(t.Interference, "the version had pods before, and the log does not say how many")
 	}
 	if t.Promoted == "" { // the last size seen was an intermediate one
 		t.Replicas = 0
@@ -168,25 +168,25 @@ func (t *teller) conclude() {
 }
 
 // recordLine records a log line and the samples derived from it.
-func (t *teller) tell(at time.Duration, l line) {
-	t.facts.add(at, recording.Fact{Log: &recording.Log{Component: scenario.ArgoRollouts, Line: l.text}})
+func (t *logParser) recordLine(at time.Duration, l line) {
+	t.facts.add(at, recording.Record{Log: &recording.Log{Component: scenario.ArgoRollouts, Line: l.text}})
 	// unavailable pods may now belong to another revision
 	if n := numbers(scaled, l.Msg); n != nil && n[0] != t.Revision && n[2] > n[1] {
 		t.over = true
 	}
 	if n := numbers(weighed, l.Msg); n != nil && len(t.Weights) > 0 && strings.HasPrefix(l.Msg, "Previous") && !slices.Contains(t.Weights, n[0]) {
-		t.Disturbed, t.over, t.Loads = fmt.Sprintf("lines are missing: none sets the weight %d that it had at %s", n[0], l.Time.Format(time.TimeOnly)), true, false
+		t.Interference, t.over, t.HasLoadData = fmt.Sprintf("lines are missing: none sets the weight %d that it had at %s", n[0], l.Time.Format(time.TimeOnly)), true, false
 	}
 	if completed.MatchString(l.Msg) && !t.over {
-		t.over, t.Loads = true, t.Replicas > 0 && len(t.Weights) > 0
+		t.over, t.HasLoadData = true, t.Replicas > 0 && len(t.Weights) > 0
 	}
 	// A reconcile with a stale status logs a change again, so use only the first "Previous".
 	if n := numbers(weighed, l.Msg); n != nil && (len(t.Weights) == 0 || strings.HasPrefix(l.Msg, "New")) {
 		if len(t.Weights) == 0 && n[0] > 0 {
-			t.Disturbed, t.over = "another update was on its way", true
+			t.Interference, t.over = "another update was on its way", true
 		}
 		t.Weights = slices.Compact(append(t.Weights, n[0]))
-		t.facts.add(at, sample(at, imported.Weight, float64(n[0])))
+		t.facts.add(at, sample(at, imported.WeightSeries, float64(n[0])))
 	}
 	var patch struct{ Status map[string]any }
 	if text, ok := strings.CutPrefix(l.Msg, patched); ok && !t.over && json.Unmarshal([]byte(text), &patch) == nil {
@@ -195,7 +195,7 @@ func (t *teller) tell(at time.Duration, l line) {
 }
 
 // count applies a merge patch of the status, in which null means 0.
-func (t *teller) count(at time.Duration, patch map[string]any) {
+func (t *logParser) count(at time.Duration, patch map[string]any) {
 	for name := range t.counts {
 		if value, changed := patch[name]; changed {
 			n, _ := value.(float64)
@@ -208,7 +208,7 @@ func (t *teller) count(at time.Duration, patch map[string]any) {
 	others := t.counts["replicas"] - t.counts["updatedReplicas"]
 	available := max(0, t.counts["availableReplicas"]-others)
 	overload := float64(t.Weights[len(t.Weights)-1]*t.Replicas) / float64(100*max(available, 1))
-	t.Loads = t.Loads || overload > runner.OverloadLimit
-	t.facts.add(at, sample(at, imported.Available, float64(available)))
-	t.facts.add(at, sample(at, imported.Overload, overload))
+	t.HasLoadData = t.HasLoadData || overload > runner.OverloadLimit
+	t.facts.add(at, sample(at, imported.AvailableSeries, float64(available)))
+	t.facts.add(at, sample(at, imported.OverloadSeries, overload))
 }

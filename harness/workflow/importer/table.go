@@ -18,7 +18,7 @@ import (
 type table map[int64]map[string]int
 
 // maxConnections is more than any istiod serves. A larger value must be a byte count or a counter.
-const mostConnections = 100_000
+const maxConnections = 100_000
 
 // seriesID identifies a series. pilot_xds has one for each pod and each version of the proxies.
 type seriesID struct{ pod, version string }
@@ -61,7 +61,7 @@ func (b *tableBuilder) put(at int64, id seriesID, text string) error {
 		return fmt.Errorf("%s is ambiguous, because the point may separate thousands: export plain numbers such as 1000, from Grafana without \"Formatted data\"", b.ambiguous)
 	}
 	n, err := strconv.ParseFloat(text, 64)
-	if err != nil || n < 0 || n > mostConnections || n != math.Trunc(n) {
+	if err != nil || n < 0 || n > maxConnections || n != math.Trunc(n) {
 		return fmt.Errorf("%q is no number of connections, in the series %q: expected sum by (pod) (pilot_xds), from Grafana without \"Formatted data\"", text, id.pod)
 	}
 	if b.filled[id][at] {
@@ -109,26 +109,26 @@ func (b *tableBuilder) readMatrix(text []byte) error {
 			Values [][2]any
 		}
 	}
-	var answer struct {
+	var response struct {
 		Error    string
 		Warnings []string
 		Data     data
 		data
 	}
-	var into any = &answer
+	var into any = &response
 	if text[0] == '[' {
-		into = &answer.Result
+		into = &response.Result
 	}
 	if err := json.Unmarshal(text, into); err != nil {
 		return fmt.Errorf("expected the answer of /api/v1/query_range: %w", err)
 	}
-	if answer.Error != "" {
-		return fmt.Errorf("the query failed: %s", answer.Error)
+	if response.Error != "" {
+		return fmt.Errorf("the query failed: %s", response.Error)
 	}
-	if len(answer.Warnings) > 0 {
-		return fmt.Errorf("the answer may lack pods (%s): ask again", answer.Warnings[0])
+	if len(response.Warnings) > 0 {
+		return fmt.Errorf("the answer may lack pods (%s): ask again", response.Warnings[0])
 	}
-	result := append(answer.Data.Result, answer.Result...)
+	result := append(response.Data.Result, response.Result...)
 	if len(result) == 0 {
 		return errors.New("the file has no series, expected the response of /api/v1/query_range to sum by (pod) (pilot_xds)")
 	}

@@ -31,25 +31,25 @@ var resources = map[string]string{
 }
 
 // readWatch converts kubectl's watch output into what `reckon watch` would have recorded.
-func readWatch(files []File, known Known) (account, error) {
+func readWatch(files []File, opts Options) (parsedInput, error) {
 	states, cut, err := statesOf(files)
 	if err != nil {
-		return account{}, err
+		return parsedInput{}, err
 	}
 	if cut == nil {
-		return describeStates(files, states, known, "")
+		return describeStates(files, states, opts, "")
 	}
 	states = slices.DeleteFunc(states, func(o recording.Object) bool { return o.RV > cut.completeTo })
-	a, err := describeStates(files, states, known, cut.String())
+	a, err := describeStates(files, states, opts, cut.String())
 	if err != nil {
-		return account{}, fmt.Errorf("%s, so later changes in all files are left out: %w", cut, err)
+		return parsedInput{}, fmt.Errorf("%s, so later changes in all files are left out: %w", cut, err)
 	}
 	return a, nil
 }
 
 // describeStates infers the moves from watched objects. cut explains why the states end early, if
 // they do.
-func describeStates(files []File, states []recording.Object, known Known, cut string) (account, error) {
+func describeStates(files []File, states []recording.Object, opts Options, cut string) (parsedInput, error) {
 	unseen := map[string]string{}
 	for _, resource := range resources {
 		unseen[resource] = "the files have no " + resource
@@ -61,37 +61,37 @@ func describeStates(files []File, states []recording.Object, known Known, cut st
 		}
 	}
 	if why := cmp.Or(unseen[runner.Rollouts], unseen[runner.ReplicaSets]); why != "" {
-		return account{}, fmt.Errorf("%s: %s; expected a watch of Rollouts and one of ReplicaSets, over the same time", names(files), why)
+		return parsedInput{}, fmt.Errorf("%s: %s; expected a watch of Rollouts and one of ReplicaSets, over the same time", names(files), why)
 	}
-	if known.Version == "" {
-		return account{}, fmt.Errorf("--version is missing: objects do not say which release made them, expected one such as %s=v1.9.2", scenario.ArgoRollouts)
+	if opts.Version == "" {
+		return parsedInput{}, fmt.Errorf("--version is missing: objects do not say which release made them, expected one such as %s=v1.9.2", scenario.ArgoRollouts)
 	}
-	about, err := choose(files, rollouts, known.Name)
+	about, err := choose(files, rollouts, opts.Name)
 	if err != nil {
-		return account{}, err
+		return parsedInput{}, err
 	}
 	if routesEndEarly(states, about) {
-		return account{}, fmt.Errorf("%s: weights of %s go on changing after the last VirtualService: that watch was cut, leave its file out", names(files), about)
+		return parsedInput{}, fmt.Errorf("%s: weights of %s go on changing after the last VirtualService: that watch was cut, leave its file out", names(files), about)
 	}
 	namespace, name, _ := strings.Cut(about, "/")
-	all, base := timed(states, about)
+	all, base := assignTimes(states, about)
 	raw, err := record(recording.Header{Base: base}, all.write)
 	if err != nil {
-		return account{}, err
+		return parsedInput{}, err
 	}
-	tape := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(raw)), nil }
-	story, err := infer.Read(tape, base, namespace, name, known.Version)
+	rec := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(raw)), nil }
+	story, err := infer.Read(rec, base, namespace, name, opts.Version)
 	if err != nil {
-		return account{}, fmt.Errorf("%s: %w", about, err)
+		return parsedInput{}, fmt.Errorf("%s: %w", about, err)
 	}
-	found := story.Params.Found
-	if found.Unseen = unseen; cut != "" {
-		found.Cut, found.Truncated = strings.TrimPrefix(found.Cut+"; "+cut, "; "), true
+	found := story.Params.Live
+	if found.Unrecorded = unseen; cut != "" {
+		found.StopReason, found.Truncated = strings.TrimPrefix(found.StopReason+"; "+cut, "; "), true
 	}
-	return account{
-		scenario: rollout.Scenario{}, params: story.Params, about: about, version: known.Version, base: base,
+	return parsedInput{
+		scenario: rollout.Scenario{}, params: story.Params, about: about, version: opts.Version, base: base,
 		limits: "the order is the store's; times are the seconds that objects carry, and a watch that ended between two objects does not show",
-		write:  func(w *recording.Writer) error { return story.Write(tape, namespace, name, w) },
+		write:  func(w *recording.Writer) error { return story.Write(rec, namespace, name, w) },
 	}, nil
 }
 
@@ -202,7 +202,7 @@ func appendStates(out []recording.Object, raw json.RawMessage, change recording.
 	if o.RV, err = strconv.ParseUint(v.Metadata.ResourceVersion, 10, 64); err != nil {
 		return nil, fmt.Errorf("%s %s has no resourceVersion", v.Kind, o.Name)
 	}
-	trim := recorder.TrimForeign // both drop the environment of containers, which may hold secrets
+	trim := recorder.TrimUserObject // both drop the environment of containers, which may hold secrets
 	if o.Resource == runner.Pods {
 		trim = recorder.TrimPod
 	}
@@ -219,7 +219,7 @@ var stamp = regexp.MustCompile(`"(?:creationTimestamp|lastUpdateTime|lastTransit
 // assignTimes gives each state the latest timestamp in it or any earlier state, because kubectl
 // prints no event times. The recording starts at the Rollout's first change, since existing objects
 // may be months old.
-func timed(states []recording.Object, rollout string) (all facts, base time.Time) {
+func assignTimes(states []recording.Object, rollout string) (all recordList, base time.Time) {
 	times, latest, met := make([]time.Time, len(states)), time.Time{}, 0
 	for i, o := range states {
 		before := latest
@@ -240,7 +240,7 @@ func timed(states []recording.Object, rollout string) (all facts, base time.Time
 	}
 	base = cmp.Or(base, latest)
 	for i := range states {
-		all.add(times[i].Sub(base), recording.Fact{Object: &states[i]})
+		all.add(times[i].Sub(base), recording.Record{Object: &states[i]})
 	}
 	return all, base
 }

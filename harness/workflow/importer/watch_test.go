@@ -38,19 +38,19 @@ func TestPodsAreUsedIfComplete(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			tape := enginetest.Load(t, routedToNoPod)
-			isPod := func(f recording.Fact) bool { return f.Object != nil && f.Object.Resource == runner.Pods }
-			n, all := -1, len(tape.Facts)-len(slices.DeleteFunc(slices.Clone(tape.Facts), isPod))
-			tape.Facts = slices.DeleteFunc(tape.Facts, func(f recording.Fact) bool {
+			rec := enginetest.Load(t, routedToNoPod)
+			isPod := func(f recording.Record) bool { return f.Object != nil && f.Object.Resource == runner.Pods }
+			n, all := -1, len(rec.Facts)-len(slices.DeleteFunc(slices.Clone(rec.Facts), isPod))
+			rec.Facts = slices.DeleteFunc(rec.Facts, func(f recording.Record) bool {
 				if isPod(f) {
 					n++
 				}
 				return isPod(f) && c.drop(n, all, f.Object)
 			})
-			v := imported(t, importer.Known{Version: "v1.9.2"}, watched(tape, true, "Rollout", "ReplicaSet", "Pod", "Service", "VirtualService", "DestinationRule")...)
+			v := imported(t, importer.Options{Version: "v1.9.2"}, watched(rec, true, "Rollout", "ReplicaSet", "Pod", "Service", "VirtualService", "DestinationRule")...)
 			notes := strings.Join(v.Notes, "\n")
-			if answers(v)["guard "+runner.Nobody] != c.want || !strings.Contains(notes, c.note) || strings.Contains(notes, "based on the status") != (c.note != "") {
-				t.Errorf("got %v with the notes %s", answers(v), notes)
+			if statuses(v)["guard "+runner.NoReadyPodTraffic] != c.want || !strings.Contains(notes, c.note) || strings.Contains(notes, "based on the status") != (c.note != "") {
+				t.Errorf("got %v with the notes %s", statuses(v), notes)
 			}
 			for _, g := range v.Guards {
 				if g.Status == judge.Broken && g.Expected != nil && *g.Expected <= g.Limit {
@@ -63,7 +63,7 @@ func TestPodsAreUsedIfComplete(t *testing.T) {
 
 func TestTruncatedWatchIsJudgedUpToTheCut(t *testing.T) {
 	t.Parallel()
-	kinds, known := []string{"Rollout", "ReplicaSet", "Service", "VirtualService"}, importer.Known{Version: "v1.8.2"}
+	kinds, opts := []string{"Rollout", "ReplicaSet", "Service", "VirtualService"}, importer.Options{Version: "v1.8.2"}
 	whole := watched(enginetest.Load(t, rollback), true, kinds...)
 	for i, kind := range kinds {
 		t.Run(kind, func(t *testing.T) {
@@ -75,9 +75,9 @@ func TestTruncatedWatchIsJudgedUpToTheCut(t *testing.T) {
 					texts := slices.Clone(whole)
 					texts[i] = texts[i][:end]
 					want := files(texts...)[i].Name + " ends within an object"
-					_, recorded, err := importer.Record(files(texts...), known, "")
+					_, recorded, err := importer.Import(files(texts...), opts, "")
 					if err != nil {
-						if !errors.Is(err, infer.ErrNothing) && !strings.Contains(err.Error(), "the files have no") || !strings.Contains(err.Error(), want) {
+						if !errors.Is(err, infer.ErrNoMoves) && !strings.Contains(err.Error(), "the files have no") || !strings.Contains(err.Error(), want) {
 							t.Errorf("cut in object %d: %v", n, err)
 						}
 						continue
@@ -85,7 +85,7 @@ func TestTruncatedWatchIsJudgedUpToTheCut(t *testing.T) {
 					judged++
 					dir := engine.RunDir(t.TempDir())
 					must(0, os.WriteFile(dir.File(engine.RecordingFile), recorded, 0o644))
-					if v := must(engine.Judge(dir, engine.Prediction)).Verdict; v.Outcome == judge.Fail || !strings.Contains(fmt.Sprint(v.Notes), want) {
+					if v := must(engine.Judge(dir, engine.PredictFromHeader)).Verdict; v.Outcome == judge.Fail || !strings.Contains(fmt.Sprint(v.Notes), want) {
 						t.Errorf("cut in object %d: %s, %v", n, v.Outcome, v.Reasons)
 					}
 				}

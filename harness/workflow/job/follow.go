@@ -21,17 +21,17 @@ import (
 const (
 	// The Job is polled every jobPollInterval. Its pods can be many, so they are listed only when
 	// the Job changes or podListInterval has passed.
-	lookEvery = time.Second
-	listEvery = 10 * time.Second
+	jobPollInterval = time.Second
+	podListInterval = 10 * time.Second
 	// responseTimeout is how long the cluster may be unreachable.
-	silence = 30 * time.Second
+	responseTimeout = 30 * time.Second
 )
 
 var (
 	// ErrConnectionLost means that the cluster is unreachable. The Job may still be running.
-	ErrLost = errors.New("the connection is lost")
+	ErrConnectionLost = errors.New("the connection is lost")
 	// ErrUnusableImage means that no pod can run the work order with this image.
-	ErrImage = errors.New("the image will not do")
+	ErrUnusableImage = errors.New("the image will not do")
 )
 
 // Listener receives the output of a Job's pods. It must be safe for concurrent use.
@@ -48,9 +48,9 @@ type follower struct {
 	*Job
 	to Listener
 	// followed holds the names of the pods being read, and reported the messages already sent.
-	followed, told map[string]bool
-	readers        sync.WaitGroup
-	giveUp         context.CancelCauseFunc
+	followed, reported map[string]bool
+	readers            sync.WaitGroup
+	giveUp             context.CancelCauseFunc
 	// version is the Job's resourceVersion when its pods were last listed.
 	version string
 	listed  time.Time
@@ -61,14 +61,14 @@ type follower struct {
 func (j *Job) Follow(ctx context.Context, to Listener) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	f := &follower{Job: j, to: to, followed: map[string]bool{}, told: map[string]bool{}, giveUp: cancel}
+	f := &follower{Job: j, to: to, followed: map[string]bool{}, reported: map[string]bool{}, giveUp: cancel}
 	var read chan struct{}
-	for answered := time.Now(); ctx.Err() == nil; {
-		over, err := f.look(ctx, read == nil)
+	for lastResponse := time.Now(); ctx.Err() == nil; {
+		over, err := f.poll(ctx, read == nil)
 		if err == nil {
-			answered = time.Now()
-		} else if time.Since(answered) >= silence {
-			cancel(fmt.Errorf("%w: %w", ErrLost, err))
+			lastResponse = time.Now()
+		} else if time.Since(lastResponse) >= responseTimeout {
+			cancel(fmt.Errorf("%w: %w", ErrConnectionLost, err))
 		}
 		if over && read == nil {
 			read = make(chan struct{})
@@ -78,7 +78,7 @@ func (j *Job) Follow(ctx context.Context, to Listener) error {
 		case <-read:
 			return context.Cause(ctx)
 		case <-ctx.Done():
-		case <-time.After(lookEvery):
+		case <-time.After(jobPollInterval):
 		}
 	}
 	f.readers.Wait()
@@ -87,18 +87,18 @@ func (j *Job) Follow(ctx context.Context, to Listener) error {
 
 // poll reports whether the Job has finished. If more is true, it starts reading the logs of new
 // pods.
-func (f *follower) look(ctx context.Context, more bool) (over bool, err error) {
-	asking, cancel := context.WithTimeout(ctx, silence)
+func (f *follower) poll(ctx context.Context, more bool) (over bool, err error) {
+	reqCtx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
-	job, err := f.get(asking)
+	job, err := f.get(reqCtx)
 	if apierrors.IsNotFound(err) {
 		f.once(f.to.Complain, fmt.Sprintf("somebody has removed %s", f.Job))
 		return true, nil
 	}
-	if err != nil || !more || job.ResourceVersion == f.version && time.Since(f.listed) < listEvery {
+	if err != nil || !more || job.ResourceVersion == f.version && time.Since(f.listed) < podListInterval {
 		return false, err
 	}
-	pods, err := f.client.Kube.CoreV1().Pods(f.Namespace).List(asking, metav1.ListOptions{LabelSelector: batchv1.ControllerUidLabel + "=" + string(job.UID)})
+	pods, err := f.client.Kube.CoreV1().Pods(f.Namespace).List(reqCtx, metav1.ListOptions{LabelSelector: batchv1.ControllerUidLabel + "=" + string(job.UID)})
 	if err != nil {
 		return false, err
 	}
@@ -128,21 +128,21 @@ func (f *follower) over(job *batchv1.Job) bool {
 	})
 }
 
-func (f *follower) once(tell func(string), text string) {
-	if !f.told[text] {
-		f.told[text] = true
-		tell(text)
+func (f *follower) once(emit func(string), text string) {
+	if !f.reported[text] {
+		f.reported[text] = true
+		emit(text)
 	}
 }
 
 // fatalWaitReasons lists the container waiting reasons that are fatal if no pod has started yet.
-var hopeless = []string{"InvalidImageName", "ErrImageNeverPull", "ImagePullBackOff", "CreateContainerConfigError"}
+var fatalWaitReasons = []string{"InvalidImageName", "ErrImageNeverPull", "ImagePullBackOff", "CreateContainerConfigError"}
 
 // waiting reports why a pod has not started.
 func (f *follower) waiting(pod *corev1.Pod) {
-	if w := stateOf(pod).Waiting; w != nil && slices.Contains(hopeless, w.Reason) {
+	if w := stateOf(pod).Waiting; w != nil && slices.Contains(fatalWaitReasons, w.Reason) {
 		if len(f.followed) == 0 {
-			f.giveUp(fmt.Errorf("%w: %s: %s", ErrImage, w.Reason, w.Message))
+			f.giveUp(fmt.Errorf("%w: %s: %s", ErrUnusableImage, w.Reason, w.Message))
 			return
 		}
 		f.once(f.to.Say, fmt.Sprintf("%s waits: %s", nameOf(pod), w.Reason))
@@ -167,12 +167,12 @@ func (f *follower) read(ctx context.Context, pod *corev1.Pod) {
 		if log.damage() == "" {
 			return
 		}
-		now, asked := f.client.Kube.CoreV1().Pods(f.Namespace).Get(ctx, pod.Name, metav1.GetOptions{})
-		if apierrors.IsNotFound(asked) || asked == nil && now.DeletionTimestamp != nil {
+		now, getErr := f.client.Kube.CoreV1().Pods(f.Namespace).Get(ctx, pod.Name, metav1.GetOptions{})
+		if apierrors.IsNotFound(getErr) || getErr == nil && now.DeletionTimestamp != nil {
 			f.to.Say(nameOf(pod) + " was taken away")
 			return
 		}
-		if asked == nil && stateOf(now).Terminated != nil {
+		if getErr == nil && stateOf(now).Terminated != nil {
 			if err == nil || ended {
 				f.ended(now, &log)
 				return
@@ -181,7 +181,7 @@ func (f *follower) read(ctx context.Context, pod *corev1.Pod) {
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(lookEvery):
+		case <-time.After(jobPollInterval):
 		}
 	}
 }
@@ -191,10 +191,10 @@ func (f *follower) ended(pod *corev1.Pod, log *reader) {
 	switch end := stateOf(pod).Terminated; {
 	case end.ExitCode == 0:
 		f.to.Complain(fmt.Sprintf("the log of %s %s", nameOf(pod), log.damage()))
-	case end.ExitCode == exitUsage && log.said != "", end.Reason == "StartError":
-		f.giveUp(fmt.Errorf("%w: %s", ErrImage, log.said+end.Message))
+	case end.ExitCode == exitUsage && log.lastError != "", end.Reason == "StartError":
+		f.giveUp(fmt.Errorf("%w: %s", ErrUnusableImage, log.lastError+end.Message))
 	default:
-		f.to.Complain(strings.TrimSpace(fmt.Sprintf("%s ended with code %d (%s) %s", nameOf(pod), end.ExitCode, end.Reason, log.said)))
+		f.to.Complain(strings.TrimSpace(fmt.Sprintf("%s ended with code %d (%s) %s", nameOf(pod), end.ExitCode, end.Reason, log.lastError)))
 	}
 }
 

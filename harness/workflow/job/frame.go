@@ -23,10 +23,10 @@ type Frame struct {
 }
 
 // IsStart reports whether the frame announces the start of a run rather than a result.
-func (f Frame) Begins() bool { return f.Recording == nil && f.Error == "" }
+func (f Frame) IsStart() bool { return f.Recording == nil && f.Error == "" }
 
 // framePrefix starts a frame's line. It is followed by the SHA-256 of the JSON, and then the JSON.
-const mark = "reckon/frame/v1 "
+const framePrefix = "reckon/frame/v1 "
 
 // Writer writes frames to a log. It is safe for concurrent use.
 type Writer struct {
@@ -44,26 +44,26 @@ func (w *Writer) Write(f Frame) error {
 	f.Number = w.written
 	raw, err := json.Marshal(f)
 	if err == nil {
-		_, err = fmt.Fprintf(w.Log, "%s%x %s\n", mark, sha256.Sum256(raw), raw)
+		_, err = fmt.Fprintf(w.Log, "%s%x %s\n", framePrefix, sha256.Sum256(raw), raw)
 	}
 	return err
 }
 
 // reader extracts the frames from one pod's log and ignores repeated lines.
 type reader struct {
-	seen    map[int]bool
-	highest int
-	whole   bool
+	seen     map[int]bool
+	highest  int
+	complete bool
 	// lastError is the last error message in the log, which explains why the pod failed.
-	said string
+	lastError string
 }
 
 // read parses a log line. ok is true for a new, intact frame that describes a run.
 func (r *reader) read(line string) (f Frame, ok bool) {
-	rest, marked := strings.CutPrefix(line, mark)
+	rest, marked := strings.CutPrefix(line, framePrefix)
 	if !marked {
 		if why, ours := strings.CutPrefix(line, "reckon: "); ours {
-			r.said = why
+			r.lastError = why
 		}
 		return f, false
 	}
@@ -74,7 +74,7 @@ func (r *reader) read(line string) (f Frame, ok bool) {
 	if r.seen == nil {
 		r.seen = map[int]bool{}
 	}
-	r.seen[f.Number], r.highest, r.whole = true, max(r.highest, f.Number), r.whole || f.Last
+	r.seen[f.Number], r.highest, r.complete = true, max(r.highest, f.Number), r.complete || f.Last
 	return f, !f.Last
 }
 
@@ -87,7 +87,7 @@ func (r *reader) damage() string {
 		return "has lost its beginning, as logs do that are rotated"
 	case lost > 0:
 		return fmt.Sprintf("has lost or damaged %d of its %d lines", lost, r.highest)
-	case !r.whole:
+	case !r.complete:
 		return fmt.Sprintf("is cut after line %d", r.highest)
 	}
 	return ""

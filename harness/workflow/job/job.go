@@ -24,8 +24,8 @@ const jobs = "jobs.batch"
 
 // RequiredPermissions returns the RBAC permissions needed to run a Job in namespace. The pods get
 // no service account token.
-func Rights(namespace string) []trust.Right {
-	return []trust.Right{
+func RequiredPermissions(namespace string) []trust.Permission {
+	return []trust.Permission{
 		{Namespace: namespace, Resource: jobs, Verbs: []string{"create", "get", "delete"}},
 		{Namespace: namespace, Resource: "pods", Verbs: []string{"get", "list"}},
 		{Namespace: namespace, Resource: "pods/log", Verbs: []string{"get"}},
@@ -34,7 +34,7 @@ func Rights(namespace string) []trust.Right {
 
 // Job is a handle for a campaign's Kubernetes Job, which may not exist yet.
 type Job struct {
-	campaign.Pods
+	campaign.JobSpec
 	// Name is derived from the campaign, so that a later command can find the Job.
 	Name   string
 	client *incluster.Client
@@ -42,9 +42,9 @@ type Job struct {
 
 // ForCampaign returns the Job of a campaign that runs in pods. Its client can only create Jobs in
 // the namespace and delete this one.
-func Of(m *campaign.Manifest, access *trust.Access) (*Job, error) {
-	sum := sha256.Sum256(fmt.Append(nil, m.ID, m.Began.UnixNano()))
-	j := &Job{Pods: *m.Pods, Name: fmt.Sprintf("reckon-%x", sum[:5])}
+func ForCampaign(m *campaign.Manifest, access *trust.Access) (*Job, error) {
+	sum := sha256.Sum256(fmt.Append(nil, m.ID, m.StartTime.UnixNano()))
+	j := &Job{JobSpec: *m.Pods, Name: fmt.Sprintf("reckon-%x", sum[:5])}
 	var err error
 	j.client, err = incluster.New(access.Config(
 		trust.Write{Verb: "create", Resource: jobs, Name: j.Namespace + "/"},
@@ -58,7 +58,7 @@ func (j *Job) String() string {
 }
 
 // DeleteCommand returns the kubectl command that deletes the Job.
-func (j *Job) Removal() string {
+func (j *Job) DeleteCommand() string {
 	return fmt.Sprintf("kubectl --context %s -n %s delete job %s", j.Context, j.Namespace, j.Name)
 }
 
@@ -68,7 +68,7 @@ func (j *Job) api() dynamic.ResourceInterface {
 
 // Start creates the Job. found is true if it already exists. With keep, the finished Job is not
 // deleted automatically.
-func (j *Job) Start(ctx context.Context, o Order, keep bool) (found bool, err error) {
+func (j *Job) Start(ctx context.Context, o WorkOrder, keep bool) (found bool, err error) {
 	manifest, err := j.manifest(o, keep)
 	if err != nil {
 		return false, err
@@ -78,7 +78,7 @@ func (j *Job) Start(ctx context.Context, o Order, keep bool) (found bool, err er
 		return false, err
 	}
 	// Finish the request despite an interrupt, so that we know whether the Job exists.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), silence)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), responseTimeout)
 	defer cancel()
 	_, err = j.api().Create(ctx, &unstructured.Unstructured{Object: fields}, metav1.CreateOptions{})
 	if err != nil && !apierrors.IsAlreadyExists(err) {
@@ -102,7 +102,7 @@ const removeLimit = 3 * time.Minute
 // Remove deletes the Job and waits until it and its pods are gone, even if ctx is canceled.
 func (j *Job) Remove(ctx context.Context) error {
 	var last error
-	err := wait.PollUntilContextTimeout(context.WithoutCancel(ctx), lookEvery, removeLimit, true, func(ctx context.Context) (bool, error) {
+	err := wait.PollUntilContextTimeout(context.WithoutCancel(ctx), jobPollInterval, removeLimit, true, func(ctx context.Context) (bool, error) {
 		var now *batchv1.Job
 		if now, last = j.get(ctx); last == nil && now.DeletionTimestamp == nil {
 			last = j.api().Delete(ctx, j.Name, metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationForeground)})
@@ -110,7 +110,7 @@ func (j *Job) Remove(ctx context.Context) error {
 		return apierrors.IsNotFound(last), nil
 	})
 	if err != nil {
-		return fmt.Errorf("%s is still there (%w): `%s` removes it", j, cmp.Or(last, err), j.Removal())
+		return fmt.Errorf("%s is still there (%w): `%s` removes it", j, cmp.Or(last, err), j.DeleteCommand())
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func logOf(t testing.TB) []string {
 	return strings.Split(strings.TrimSpace(text.String()), "\n")
 }
 
-func TestALogSaysWhatItHasLost(t *testing.T) {
+func TestReaderReportsLogDamage(t *testing.T) {
 	log := logOf(t)
 	for name, c := range map[string]struct {
 		lines       []string
@@ -49,7 +49,7 @@ func TestALogSaysWhatItHasLost(t *testing.T) {
 	}
 }
 
-func FuzzOnlyWhatWasWrittenIsAFrame(f *testing.F) {
+func FuzzReaderRejectsAlteredFrames(f *testing.F) {
 	log := logOf(f)
 	f.Add(log[1])
 	f.Fuzz(func(t *testing.T, line string) {
@@ -59,7 +59,7 @@ func FuzzOnlyWhatWasWrittenIsAFrame(f *testing.F) {
 	})
 }
 
-func TestAnOrderHasEachRunOnce(t *testing.T) {
+func TestWorkOrderHasEachRunOnce(t *testing.T) {
 	d, err := drills.Find("rollouts-catalogue-b")
 	if err != nil {
 		t.Fatal(err)
@@ -68,20 +68,20 @@ func TestAnOrderHasEachRunOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var left []campaign.Left
+	var left []campaign.PendingRun
 	for _, c := range p.Cells {
-		left = append(left, campaign.Left{Cell: c, Repetition: 1}, campaign.Left{Cell: c, Repetition: 3})
+		left = append(left, campaign.PendingRun{Cell: c, Repetition: 1}, campaign.PendingRun{Cell: c, Repetition: 3})
 	}
 	for _, pods := range []int{1, 40, 400} {
-		shards, err := Deal(left, pods)
+		shards, err := SplitIntoShards(left, pods)
 		if err != nil || len(shards) != min(pods, len(p.Cells)) {
 			t.Fatalf("%d shards of %d: %v", len(shards), pods, err)
 		}
-		args, err := Order{Shards: shards}.Args()
+		args, err := WorkOrder{Shards: shards}.Args()
 		if err != nil {
 			t.Fatal(err)
 		}
-		read, err := ParseOrder(args)
+		read, err := ParseWorkOrder(args)
 		got, _ := json.Marshal(slices.Concat(read.Shards...))
 		if want, _ := json.Marshal(left); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%d pods get other runs than are left: %v", pods, err)
@@ -94,7 +94,7 @@ func TestPodsSelectNodesThatCanRunTheImage(t *testing.T) {
 		"arm64": {"kubernetes.io/os": "linux", "kubernetes.io/arch": "arm64"},
 		"":      {"kubernetes.io/os": "linux"},
 	} {
-		m, err := (&Job{Pods: campaign.Pods{Arch: arch}}).manifest(Order{Parallel: 1}, false)
+		m, err := (&Job{JobSpec: campaign.JobSpec{Arch: arch}}).manifest(WorkOrder{Parallel: 1}, false)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -104,13 +104,13 @@ func TestPodsSelectNodesThatCanRunTheImage(t *testing.T) {
 	}
 }
 
-func TestWhatPodsDoNotHave(t *testing.T) {
+func TestCheckRunnable(t *testing.T) {
 	for want, c := range map[string]plan.Cell{
 		"no container engine": {Provider: "kind"},
 		"the fleet ./shop":    {Provider: "embedded", Params: json.RawMessage(`{"fleet": "./shop"}`)},
-		"built from ../fork":  {Provider: "embedded", Versions: map[string]string{"argo-rollouts": "v1.8.2"}, Later: map[string][]string{"argo-rollouts": {"../fork@v1.9.2"}}},
+		"built from ../fork":  {Provider: "embedded", Versions: map[string]string{"argo-rollouts": "v1.8.2"}, UpgradeVersions: map[string][]string{"argo-rollouts": {"../fork@v1.9.2"}}},
 	} {
-		if err := Fits(c); err == nil || !strings.Contains(err.Error(), want) {
+		if err := CheckRunnable(c); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}

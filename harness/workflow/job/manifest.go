@@ -12,7 +12,7 @@ import (
 // The contract between the pod spec and the worker process.
 const (
 	// WorkerCommand is the reckon subcommand that executes a work order.
-	Verb = "work"
+	WorkerCommand = "work"
 	// Environment variables of a worker. Kubernetes sets the first.
 	IndexVariable = "JOB_COMPLETION_INDEX"
 	PodVariable   = "RECKON_POD"
@@ -28,11 +28,11 @@ const (
 	// memory is the memory per run, in bytes. A control plane uses 1 GB.
 	memory = 1536 << 20
 	// finishedTTL is how long a finished Job and its logs are kept if Reckon does not delete it.
-	lingers = 24 * time.Hour
+	finishedTTL = 24 * time.Hour
 )
 
 // manifest returns the Job for a work order. It meets the restricted Pod Security Standard.
-func (j *Job) manifest(o Order, keep bool) (*batchv1.Job, error) {
+func (j *Job) manifest(o WorkOrder, keep bool) (*batchv1.Job, error) {
 	pod, err := j.pod(o)
 	if err != nil {
 		return nil, err
@@ -58,24 +58,24 @@ func (j *Job) manifest(o Order, keep bool) (*batchv1.Job, error) {
 		},
 	}
 	if !keep {
-		out.Spec.TTLSecondsAfterFinished = new(int32(lingers.Seconds()))
+		out.Spec.TTLSecondsAfterFinished = new(int32(finishedTTL.Seconds()))
 	}
 	return out, nil
 }
 
 // deadline returns the time limit that ends an abandoned, stuck Job. It is long enough for a
 // cluster that can run only one pod at a time.
-func (o Order) deadline() time.Duration {
+func (o WorkOrder) deadline() time.Duration {
 	out := time.Hour
 	for _, shard := range o.Shards {
 		for _, l := range shard {
-			out += (1 + retries) * l.Cell.Expected()
+			out += (1 + retries) * l.Cell.ExpectedDuration()
 		}
 	}
 	return out
 }
 
-func (j *Job) pod(o Order) (corev1.PodSpec, error) {
+func (j *Job) pod(o WorkOrder) (corev1.PodSpec, error) {
 	args, err := o.Args()
 	field := func(name, path string) corev1.EnvVar {
 		return corev1.EnvVar{Name: name, ValueFrom: &corev1.EnvVarSource{FieldRef: &corev1.ObjectFieldSelector{FieldPath: path}}}
@@ -93,7 +93,7 @@ func (j *Job) pod(o Order) (corev1.PodSpec, error) {
 		RestartPolicy: corev1.RestartPolicyNever, AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
 		SecurityContext: &corev1.PodSecurityContext{RunAsNonRoot: new(true), SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault}},
 		Containers: []corev1.Container{{
-			Name: container, Image: j.Image, Args: append([]string{Verb}, args...),
+			Name: container, Image: j.Image, Args: append([]string{WorkerCommand}, args...),
 			Env:             []corev1.EnvVar{field(PodVariable, "metadata.name"), field(NodeVariable, "spec.nodeName")},
 			Resources:       corev1.ResourceRequirements{Requests: share, Limits: share},
 			SecurityContext: &corev1.SecurityContext{AllowPrivilegeEscalation: new(false), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}}},

@@ -17,30 +17,30 @@ import (
 )
 
 // WorkOrder lists the runs that a Job's pods execute.
-type Order struct {
+type WorkOrder struct {
 	// ReckonVersion is the version of the client. The workers must have the same version.
-	Reckon string `json:"reckon"`
+	ReckonVersion string `json:"reckon"`
 	// Parallel is the number of concurrent runs in each pod.
 	Parallel int `json:"parallel"`
 	// Shards holds the runs for each completion index.
-	Shards [][]campaign.Left `json:"shards"`
+	Shards [][]campaign.PendingRun `json:"shards"`
 }
 
 // SplitIntoShards divides runs among at most the given number of pods; see plan.SplitIntoShards.
-func Deal(left []campaign.Left, shards int) ([][]campaign.Left, error) {
+func SplitIntoShards(left []campaign.PendingRun, shards int) ([][]campaign.PendingRun, error) {
 	var cells []plan.Cell
-	runs := map[string][]campaign.Left{}
+	runs := map[string][]campaign.PendingRun{}
 	for _, l := range left {
 		if runs[l.Cell.Name] == nil {
 			cells = append(cells, l.Cell)
 		}
-		runs[l.Cell.Name] = append(runs[l.Cell.Name], campaign.Left{Cell: l.Cell, Repetition: l.Repetition})
+		runs[l.Cell.Name] = append(runs[l.Cell.Name], campaign.PendingRun{Cell: l.Cell, Repetition: l.Repetition})
 	}
 	for i, c := range cells {
 		cells[i].Repeat = len(runs[c.Name])
 	}
-	dealt, err := plan.Deal(cells, min(shards, len(cells)))
-	out := make([][]campaign.Left, len(dealt))
+	dealt, err := plan.SplitIntoShards(cells, min(shards, len(cells)))
+	out := make([][]campaign.PendingRun, len(dealt))
 	for i, cells := range dealt {
 		for _, c := range cells {
 			out[i] = append(out[i], runs[c.Name]...)
@@ -51,9 +51,9 @@ func Deal(left []campaign.Left, shards int) ([][]campaign.Left, error) {
 
 // CheckRunnable returns an error if a cell needs something that a worker pod does not have: a
 // container engine or local files.
-func Fits(c plan.Cell) error {
+func CheckRunnable(c plan.Cell) error {
 	const instead = "`reckon run --shard` runs it on machines that have"
-	if cluster.Offered(c.Provider).Has(cluster.Kubelet) {
+	if cluster.CapabilitiesOf(c.Provider).Has(cluster.Kubelet) {
 		return fmt.Errorf("%s wants the provider %s, and pods have no container engine; %s one", c.Name, c.Provider, instead)
 	}
 	var params struct{ Fleet string }
@@ -61,7 +61,7 @@ func Fits(c plan.Cell) error {
 		return fmt.Errorf("%s reads the fleet %s, which pods do not have; %s it", c.Name, params.Fleet, instead)
 	}
 	for component, first := range c.Versions {
-		for _, version := range append([]string{first}, c.Later[component]...) {
+		for _, version := range append([]string{first}, c.UpgradeVersions[component]...) {
 			if dir, _ := plan.SplitVersion(version); dir != "" {
 				return fmt.Errorf("%s is built from %s, which pods do not have; %s it", c.Name, dir, instead)
 			}
@@ -73,15 +73,15 @@ func Fits(c plan.Cell) error {
 // Size limits of a work order, in bytes.
 const (
 	// maxArgumentSize is below Linux's MAX_ARG_STRLEN of 128 KiB.
-	longestArgument = 100_000
+	maxArgumentSize = 100_000
 	// maxOrderSize stays well below etcd's object limit of 1.5 MiB.
-	longestOrder = 700_000
+	maxOrderSize = 700_000
 	// maxUnpackedSize is far larger than any plan.
-	longestUnpacked = 256 << 20
+	maxUnpackedSize = 256 << 20
 )
 
 // Args compresses and encodes the work order as command-line arguments.
-func (o Order) Args() ([]string, error) {
+func (o WorkOrder) Args() ([]string, error) {
 	raw, err := json.Marshal(o)
 	if err != nil {
 		return nil, err
@@ -92,20 +92,20 @@ func (o Order) Args() ([]string, error) {
 	}
 	defer packer.Close()
 	text := base64.StdEncoding.AppendEncode(nil, packer.EncodeAll(raw, nil))
-	if len(text) > longestOrder {
-		return nil, fmt.Errorf("the plan takes %d kB, and a Job has room for %d: --label-filter makes several campaigns of it", len(text)/1000, longestOrder/1000)
+	if len(text) > maxOrderSize {
+		return nil, fmt.Errorf("the plan takes %d kB, and a Job has room for %d: --label-filter makes several campaigns of it", len(text)/1000, maxOrderSize/1000)
 	}
 	var out []string
-	for part := range slices.Chunk(text, longestArgument) {
+	for part := range slices.Chunk(text, maxArgumentSize) {
 		out = append(out, string(part))
 	}
 	return out, nil
 }
 
 // ParseWorkOrder decodes the arguments that Args returned.
-func ParseOrder(args []string) (Order, error) {
-	var o Order
-	unpacker, err := zstd.NewReader(nil, zstd.WithDecoderMaxMemory(longestUnpacked))
+func ParseWorkOrder(args []string) (WorkOrder, error) {
+	var o WorkOrder
+	unpacker, err := zstd.NewReader(nil, zstd.WithDecoderMaxMemory(maxUnpackedSize))
 	if err != nil {
 		return o, err
 	}

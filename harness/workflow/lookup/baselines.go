@@ -21,19 +21,19 @@ import (
 
 // Baselines judges and returns the recordings in dir that match the cells of p on one version of a
 // component. They may come from any drill. flag is the option to name in an error.
-func Baselines(ctx context.Context, flag, dir, component, version string, p *plan.Plan) ([]report.Run, error) {
-	return exit.Interruptible(ctx, func() ([]report.Run, error) { return recordedCells(ctx, flag, dir, component, version, p) })
+func Baselines(ctx context.Context, flag, dir, component, version string, p *plan.Plan) ([]report.RunData, error) {
+	return exit.Interruptible(ctx, func() ([]report.RunData, error) { return recordedCells(ctx, flag, dir, component, version, p) })
 }
 
-func recordedCells(ctx context.Context, flag, dir, component, version string, p *plan.Plan) ([]report.Run, error) {
-	from := source{path: dir, picks: []choice{{component, version}}}
+func recordedCells(ctx context.Context, flag, dir, component, version string, p *plan.Plan) ([]report.RunData, error) {
+	from := source{path: dir, selectors: []selector{{component, version}}}
 	dirs, headers, err := from.find(ctx)
 	if err != nil {
 		return nil, err
 	}
-	runs := make([]compare.Run, len(headers))
+	runs := make([]compare.JudgedRun, len(headers))
 	for i, h := range headers {
-		if runs[i], err = engine.Comparable(report.Run{Header: h}); err != nil {
+		if runs[i], err = engine.ToComparable(report.RunData{Header: h}); err != nil {
 			return nil, &exit.Error{Code: exit.Invalid, Err: fmt.Errorf("refused: %s: %w", dirs[i], err)}
 		}
 	}
@@ -50,7 +50,7 @@ func recordedCells(ctx context.Context, flag, dir, component, version string, p 
 // MatchRuns returns the indexes of the runs that stand in for the cells, in ascending order. The
 // runs of one cell all have one Kubernetes version: the cell's own if that was recorded, else the
 // newest one recorded.
-func MatchRuns(runs []compare.Run, cells []plan.Cell) []int {
+func MatchRuns(runs []compare.JudgedRun, cells []plan.Cell) []int {
 	var out []int
 	for _, c := range cells {
 		byVersion := map[string][]int{}
@@ -82,7 +82,7 @@ func KubernetesVersion(h recording.Header) string {
 
 // MatchesCell reports whether r recorded what c would run. If c uses the default Kubernetes
 // version, any version matches, because recordings outlive a change of the default.
-func MatchesCell(r compare.Run, c plan.Cell) bool {
+func MatchesCell(r compare.JudgedRun, c plan.Cell) bool {
 	if r.Header.Scenario != c.Scenario || r.Header.Cluster.Provider != c.Provider || !bytes.Equal(r.Params, c.Params) {
 		return false
 	}
@@ -105,7 +105,7 @@ func RecordedReleases(ctx context.Context, dir, component string) ([]string, err
 	}
 	var out []string
 	for _, h := range headers {
-		for _, v := range (choice{key: component}).of(h) {
+		for _, v := range (selector{key: component}).valuesIn(h) {
 			if semver.IsValid(v) && !slices.Contains(out, v) {
 				out = append(out, v)
 			}

@@ -19,13 +19,13 @@ func Plan(ctx context.Context, arg string, o plan.Overrides) (*plan.Plan, error)
 			return nil, exit.UsageError(err)
 		}
 		p, err := plan.New(d, o)
-		return p, exit.UsageError(orScenario(arg, o, err))
+		return p, exit.UsageError(suggestScenario(arg, o, err))
 	})
 }
 
 // suggestScenario extends a drill's planning error if the scenario of the same name accepts the
 // overrides. Usually the user meant the scenario.
-func orScenario(arg string, o plan.Overrides, err error) error {
+func suggestScenario(arg string, o plan.Overrides, err error) error {
 	if err == nil || !slices.Contains(drills.Shipped(), arg) || !slices.Contains(scenarios.Names(), arg) {
 		return err
 	}

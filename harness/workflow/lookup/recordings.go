@@ -29,21 +29,21 @@ import (
 // A source selects recordings with PATH[@KEY=VALUE[,KEY=VALUE...]]. PATH is a run directory, a
 // campaign, or a directory that contains runs, such as results or baselines.
 type source struct {
-	path  string
-	picks []choice
+	path      string
+	selectors []selector
 	// results is the directory in which campaign names are looked up. Empty means DefaultResults.
 	results string
 }
 
 // A selector is one KEY=VALUE filter of a source.
-type choice struct{ key, value string }
+type selector struct{ key, value string }
 
 // selectorKeys are the valid selector keys, in addition to component names.
-var chosenBy = []string{"drill", "scenario", "repetition"}
+var selectorKeys = []string{"drill", "scenario", "repetition"}
 
 // Load judges the recordings that arg names: PATH[@KEY=VALUE[,KEY=VALUE...]]. PATH may also be
 // the name of a campaign in resultsDir.
-func Load(ctx context.Context, arg, resultsDir string) ([]report.Run, error) {
+func Load(ctx context.Context, arg, resultsDir string) ([]report.RunData, error) {
 	from, err := parseSource(arg)
 	if err != nil {
 		return nil, exit.UsageError(err)
@@ -61,29 +61,29 @@ func parseSource(arg string) (source, error) {
 	if !ok {
 		return out, nil
 	}
-	keys := slices.Clone(chosenBy)
+	keys := slices.Clone(selectorKeys)
 	for _, c := range toolchain.Catalogue() {
 		keys = append(keys, c.Name)
 	}
 	for pair := range strings.SplitSeq(list, ",") {
 		key, value, ok := strings.Cut(pair, "=")
 		if !ok || value == "" || !slices.Contains(keys, key) {
-			return out, fmt.Errorf("%s: %q is no choice%s; expected KEY=VALUE with a key of %s, or a component", arg, pair, suggest.Hint(key, keys), strings.Join(chosenBy, ", "))
+			return out, fmt.Errorf("%s: %q is no choice%s; expected KEY=VALUE with a key of %s, or a component", arg, pair, suggest.Hint(key, keys), strings.Join(selectorKeys, ", "))
 		}
 		if _, err := strconv.Atoi(value); key == "repetition" && err != nil && value != "odd" && value != "even" {
 			return out, fmt.Errorf("%s: repetition %q is none, expected a number, odd or even", arg, value)
 		}
-		out.picks = append(out.picks, choice{key, value})
+		out.selectors = append(out.selectors, selector{key, value})
 	}
 	return out, nil
 }
 
 // matches reports whether a recording satisfies all selectors.
-func (s source) takes(h recording.Header) bool {
-	return !slices.ContainsFunc(s.picks, func(c choice) bool { return !c.takes(h) })
+func (s source) matches(h recording.Header) bool {
+	return !slices.ContainsFunc(s.selectors, func(c selector) bool { return !c.matches(h) })
 }
 
-func (c choice) takes(h recording.Header) bool {
+func (c selector) matches(h recording.Header) bool {
 	switch c.key {
 	case "drill":
 		return h.Drill == c.value
@@ -102,12 +102,12 @@ func (s source) dirs() ([]engine.RunDir, error) {
 		return Embedded(), nil
 	}
 	in := cmp.Or(s.results, DefaultResults)
-	if m, of, ok := campaign.At(s.path); ok {
-		return recordingsOf(m, of)
+	if m, of, ok := campaign.ReadDir(s.path); ok {
+		return campaignRunDirs(m, of)
 	}
 	if info, err := os.Stat(s.path); err != nil || !info.IsDir() {
 		if m, err := campaign.Find(in, s.path); err == nil {
-			return recordingsOf(m, in)
+			return campaignRunDirs(m, in)
 		}
 		return nil, fmt.Errorf("%s is neither a directory of recordings nor a campaign in %s, which `reckon campaigns` lists", s.path, in)
 	}
@@ -120,7 +120,7 @@ func (s source) dirs() ([]engine.RunDir, error) {
 		}
 	}
 	var out []engine.RunDir
-	for _, folder := range foldersIn(s.path) { // baselines have one subdirectory for each drill
+	for _, folder := range subdirs(s.path) { // baselines have one subdirectory for each drill
 		out = append(out, runsIn(folder)...)
 	}
 	if len(out) == 0 {
@@ -135,7 +135,7 @@ func RunDirs(path string) ([]engine.RunDir, error) { return source{path: path}.d
 // runsIn returns the subdirectories of dir that contain a recording.
 func runsIn(dir string) []engine.RunDir {
 	var out []engine.RunDir
-	for _, folder := range foldersIn(dir) {
+	for _, folder := range subdirs(dir) {
 		run := engine.RunDir(folder)
 		if _, err := os.Stat(run.File(engine.RecordingFile)); err == nil {
 			out = append(out, run)
@@ -146,7 +146,7 @@ func runsIn(dir string) []engine.RunDir {
 
 // subdirs returns the subdirectories of dir, or none if it cannot be read. It skips symbolic links,
 // because the link to the latest run would be a duplicate.
-func foldersIn(dir string) []string {
+func subdirs(dir string) []string {
 	entries, _ := os.ReadDir(dir)
 	var out []string
 	for _, e := range entries {
@@ -157,7 +157,7 @@ func foldersIn(dir string) []string {
 	return out
 }
 
-func recordingsOf(m *campaign.Manifest, results string) ([]engine.RunDir, error) {
+func campaignRunDirs(m *campaign.Manifest, results string) ([]engine.RunDir, error) {
 	out, err := m.Recordings(results)
 	if err == nil && len(out) == 0 {
 		err = fmt.Errorf("the campaign %s has no run with a verdict", m.ID)
@@ -169,14 +169,14 @@ func recordingsOf(m *campaign.Manifest, results string) ([]engine.RunDir, error)
 // outside a checkout.
 func Embedded() []engine.RunDir {
 	var out []engine.RunDir
-	for _, dir := range results.Runs() {
+	for _, dir := range results.EmbeddedRuns() {
 		out = append(out, engine.RunDir(dir))
 	}
 	return out
 }
 
 // load judges the recordings that the source selects.
-func (s source) load(ctx context.Context) ([]report.Run, error) {
+func (s source) load(ctx context.Context) ([]report.RunData, error) {
 	dirs, _, err := s.find(ctx)
 	if err != nil {
 		return nil, err
@@ -185,10 +185,10 @@ func (s source) load(ctx context.Context) ([]report.Run, error) {
 }
 
 // judgeAll judges the recordings with the current models.
-func judgeAll(ctx context.Context, dirs []engine.RunDir) ([]report.Run, error) {
-	out := make([]report.Run, len(dirs))
-	return out, eachOf(ctx, len(dirs), func(i int) (err error) {
-		out[i], err = engine.Judge(dirs[i], engine.Prediction)
+func judgeAll(ctx context.Context, dirs []engine.RunDir) ([]report.RunData, error) {
+	out := make([]report.RunData, len(dirs))
+	return out, readParallel(ctx, len(dirs), func(i int) (err error) {
+		out[i], err = engine.Judge(dirs[i], engine.PredictFromHeader)
 		return err
 	})
 }
@@ -201,7 +201,7 @@ func (s source) find(ctx context.Context) ([]engine.RunDir, []recording.Header, 
 		return nil, nil, exit.UsageError(err)
 	}
 	seen := make([]recording.Header, len(all))
-	err = eachOf(ctx, len(all), func(i int) (err error) {
+	err = readParallel(ctx, len(all), func(i int) (err error) {
 		seen[i], err = engine.ReadHeader(all[i])
 		return err
 	})
@@ -211,19 +211,19 @@ func (s source) find(ctx context.Context) ([]engine.RunDir, []recording.Header, 
 	var dirs []engine.RunDir
 	var headers []recording.Header
 	for i, dir := range all {
-		if s.takes(seen[i]) {
+		if s.matches(seen[i]) {
 			dirs, headers = append(dirs, dir), append(headers, seen[i])
 		}
 	}
 	if len(dirs) == 0 {
-		return nil, nil, exit.UsageError(fmt.Errorf("none of the %d recordings in %s has %s", len(all), s.path, s.misses(seen)))
+		return nil, nil, exit.UsageError(fmt.Errorf("none of the %d recordings in %s has %s", len(all), s.path, s.describeMismatch(seen)))
 	}
 	return dirs, headers, nil
 }
 
 // readParallel calls read for 0 to n-1, on up to GOMAXPROCS goroutines. An error gets the exit code
 // Invalid.
-func eachOf(ctx context.Context, n int, read func(i int) error) error {
+func readParallel(ctx context.Context, n int, read func(i int) error) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(runtime.GOMAXPROCS(0))
 	for i := range n {
@@ -242,27 +242,27 @@ func eachOf(ctx context.Context, n int, read func(i int) error) error {
 
 // describeMismatch names the first selector that no recording matches, and the available values. If
 // each selector matches some recording, it lists them all.
-func (s source) misses(hs []recording.Header) string {
-	for _, c := range s.picks {
-		if slices.ContainsFunc(hs, c.takes) {
+func (s source) describeMismatch(hs []recording.Header) string {
+	for _, c := range s.selectors {
+		if slices.ContainsFunc(hs, c.matches) {
 			continue
 		}
 		var there []string
 		for _, h := range hs {
-			there = append(there, c.of(h)...)
+			there = append(there, c.valuesIn(h)...)
 		}
 		slices.Sort(there)
 		return fmt.Sprintf("%s %s; there are %s", c.key, c.value, strings.Join(slices.Compact(there), ", "))
 	}
 	var all []string
-	for _, c := range s.picks {
+	for _, c := range s.selectors {
 		all = append(all, c.key+" "+c.value)
 	}
 	return strings.Join(all, " and ")
 }
 
 // valuesIn returns a recording's values for the selector's key.
-func (c choice) of(h recording.Header) []string {
+func (c selector) valuesIn(h recording.Header) []string {
 	switch c.key {
 	case "drill":
 		return []string{h.Drill}
@@ -280,11 +280,11 @@ func (c choice) of(h recording.Header) []string {
 }
 
 // ComparableRuns converts judged runs to the form that package compare takes.
-func Comparables(runs []report.Run) ([]compare.Run, error) {
-	out := make([]compare.Run, len(runs))
+func ComparableRuns(runs []report.RunData) ([]compare.JudgedRun, error) {
+	out := make([]compare.JudgedRun, len(runs))
 	for i, r := range runs {
 		var err error
-		if out[i], err = engine.Comparable(r); err != nil {
+		if out[i], err = engine.ToComparable(r); err != nil {
 			return nil, &exit.Error{Code: exit.Invalid, Err: err}
 		}
 	}
@@ -292,12 +292,12 @@ func Comparables(runs []report.Run) ([]compare.Run, error) {
 }
 
 // Compare compares two sets of judged runs. The names label the sides in the result.
-func Compare(nameA string, a []report.Run, nameB string, b []report.Run) (compare.Comparison, error) {
-	before, err := Comparables(a)
+func Compare(nameA string, a []report.RunData, nameB string, b []report.RunData) (compare.Comparison, error) {
+	before, err := ComparableRuns(a)
 	if err != nil {
 		return compare.Comparison{}, err
 	}
-	after, err := Comparables(b)
+	after, err := ComparableRuns(b)
 	if err != nil {
 		return compare.Comparison{}, err
 	}

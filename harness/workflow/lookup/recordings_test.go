@@ -12,7 +12,7 @@ func TestRecordingsAreNotBlamedForAnInterrupt(t *testing.T) {
 	t.Parallel()
 	ended, interrupt := context.WithCancel(t.Context())
 	interrupt()
-	reading, _ := errors.AsType[*exit.Error](eachOf(ended, 1, func(int) error { return nil }))
+	reading, _ := errors.AsType[*exit.Error](readParallel(ended, 1, func(int) error { return nil }))
 	for name, c := range map[string]struct {
 		ctx  context.Context
 		err  *exit.Error

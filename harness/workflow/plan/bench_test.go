@@ -21,7 +21,7 @@ func BenchmarkWorkers(b *testing.B) {
 	for _, workers := range []int{1, 4, 40, 100, 200, 400} {
 		b.Run(fmt.Sprint(workers), func(b *testing.B) {
 			for b.Loop() {
-				shards, err := plan.Deal(cells, workers)
+				shards, err := plan.SplitIntoShards(cells, workers)
 				if err != nil {
 					b.Fatal(err)
 				}

@@ -30,9 +30,9 @@ type Cell struct {
 	// controller manager is listed only if its version differs from that of Kubernetes.
 	Versions map[string]string `json:"versions"`
 	// UpgradeVersions lists, for each component, the versions that the script upgrades it to.
-	Later    map[string][]string `json:"later,omitempty"`
-	Provider string              `json:"provider"`
-	Nodes    int                 `json:"nodes,omitempty"`
+	UpgradeVersions map[string][]string `json:"later,omitempty"`
+	Provider        string              `json:"provider"`
+	Nodes           int                 `json:"nodes,omitempty"`
 	// NodeImage selects the image of container nodes: "auto" (or empty), "build" or an image
 	// reference.
 	NodeImage string `json:"nodeImage,omitempty"`
@@ -48,12 +48,14 @@ type Cell struct {
 
 // ExpectedDuration returns the estimated duration of one run, including starting a dedicated
 // cluster.
-func (c Cell) Expected() time.Duration { return time.Duration(c.ExpectedSec * float64(time.Second)) }
+func (c Cell) ExpectedDuration() time.Duration {
+	return time.Duration(c.ExpectedSec * float64(time.Second))
+}
 
-var unsafe = regexp.MustCompile(`[^A-Za-z0-9.]+`)
+var unsafeFileChars = regexp.MustCompile(`[^A-Za-z0-9.]+`)
 
 // Slug returns the cell's name in a form that is safe in file names.
-func (c Cell) Slug() string { return strings.Trim(unsafe.ReplaceAllString(c.Name, "-"), "-") }
+func (c Cell) Slug() string { return strings.Trim(unsafeFileChars.ReplaceAllString(c.Name, "-"), "-") }
 
 // Load returns the cell's scenario and decoded parameters. Every use of a cell starts here, so it
 // also rejects an unknown provider.
@@ -73,7 +75,7 @@ func (c Cell) Load() (scenario.Scenario, any, error) {
 }
 
 // podOverhead estimates the extra time that real pods need to start, terminate and be cleaned up.
-const podTime = 30 * time.Second
+const podOverhead = 30 * time.Second
 
 // clusterOverhead estimates how long it takes to start and stop a cluster.
 func clusterOverhead(provider string) time.Duration {
@@ -81,7 +83,7 @@ func clusterOverhead(provider string) time.Duration {
 	return d.Overhead
 }
 
-func (w wishes) cell(d *drills.Drill, sc drills.Scenario, node strictyaml.Node, s scenario.Scenario, axes []axis, pick []int) (Cell, error) {
+func (w parsedOverrides) cell(d *drills.Drill, sc drills.Scenario, node strictyaml.Node, s scenario.Scenario, axes []axis, pick []int) (Cell, error) {
 	cell := Cell{
 		Drill: d.Metadata.Name, Scenario: sc.Name, Provider: w.providerOf(d), Nodes: d.Spec.Cluster.Nodes,
 		Versions: w.baseVersions(d, s), Guards: sc.Guards, Gate: d.Spec.Gate, Repeat: d.Spec.Repeat,
@@ -89,40 +91,40 @@ func (w wishes) cell(d *drills.Drill, sc drills.Scenario, node strictyaml.Node, 
 	if w.repeat > 0 {
 		cell.Repeat = w.repeat
 	}
-	if provider, _ := cluster.Describe(cell.Provider); provider.Uses(cluster.FieldWorkers) {
+	if provider, _ := cluster.Describe(cell.Provider); provider.UsesField(cluster.FieldWorkers) {
 		cell.Nodes, cell.NodeImage = d.Spec.Cluster.Workers+1, cmp.Or(w.nodeImage, d.Spec.Cluster.NodeImage)
 	}
 	params := s.Defaults()
 	if err := node.Find("params").Decode(params); err != nil {
 		return cell, err
 	}
-	from := origins{}
-	for _, key := range scenario.Names(params) {
+	from := paramOrigins{}
+	for _, key := range scenario.ParamNames(params) {
 		from.add(key, node.Find("params"), node.Find("params", key))
 	}
-	skew := place{node: d.Node("spec", "cluster", "controllerManager")}
+	skew := location{node: d.Node("spec", "cluster", "controllerManager")}
 	var labels []string
 	if sc.Label != "" {
 		labels = append(labels, sc.Label)
 	}
 	for i, a := range axes {
 		value, at := a.values[pick[i]], a.at[pick[i]]
-		label, err := applyAxis(&cell, params, scenario.Versioned(s, w.on(d)), a.key, value, at.node)
+		label, err := applyAxis(&cell, params, scenario.VersionedComponents(s, w.capabilities(d)), a.key, value, at.node)
 		if err != nil {
 			return cell, err
 		}
 		labels = append(labels, label)
-		from.add(a.key, at.node.As(a.key), at.node)
+		from.add(a.key, at.node.WrapInKey(a.key), at.node)
 		if a.key == scenario.Kubernetes || a.key == scenario.ControllerManager {
 			skew = at
 		}
 	}
-	if err := cmp.Or(settleControllerManager(cell.Versions), checkSkewable(&cell)); err != nil {
-		return cell, skew.blame(err)
+	if err := cmp.Or(normalizeControllerManager(cell.Versions), checkCustomControlPlane(&cell)); err != nil {
+		return cell, skew.wrap(err)
 	}
 	for _, key := range slices.Sorted(maps.Keys(w.set)) {
 		doc := w.set[key]
-		if slices.Contains(scenario.Names(params), key) {
+		if slices.Contains(scenario.ParamNames(params), key) {
 			if err := doc.Decode(params); err != nil {
 				return cell, err
 			}
@@ -133,14 +135,14 @@ func (w wishes) cell(d *drills.Drill, sc drills.Scenario, node strictyaml.Node, 
 	if len(labels) > 0 {
 		cell.Name += "[" + strings.Join(labels, ",") + "]"
 	}
-	return cell, finish(&cell, s, params, node, from)
+	return cell, finalizeCell(&cell, s, params, node, from)
 }
 
-func (w wishes) baseVersions(d *drills.Drill, s scenario.Scenario) map[string]string {
+func (w parsedOverrides) baseVersions(d *drills.Drill, s scenario.Scenario) map[string]string {
 	out := map[string]string{}
 	for _, c := range toolchain.Catalogue() {
 		// its version follows Kubernetes
-		if slices.Contains(scenario.Versioned(s, w.on(d)), c.Name) && c.Name != scenario.ControllerManager {
+		if slices.Contains(scenario.VersionedComponents(s, w.capabilities(d)), c.Name) && c.Name != scenario.ControllerManager {
 			out[c.Name] = c.Default
 		}
 	}
@@ -156,7 +158,7 @@ func (w wishes) baseVersions(d *drills.Drill, s scenario.Scenario) map[string]st
 // canShareCluster reports whether a run may share a cluster with other runs. It may not if its
 // script disrupts the cluster or controls istiod, or if it starts controllers as processes, which
 // watch all namespaces.
-func shares(s scenario.Scenario, params any, on cluster.Capabilities) bool {
+func canShareCluster(s scenario.Scenario, params any, on cluster.Capabilities) bool {
 	exclusive, ok := s.(scenario.Exclusive)
 	if ok && exclusive.Exclusive(params) || slices.Contains(s.Needs(params), cluster.ScriptedMesh) {
 		return false

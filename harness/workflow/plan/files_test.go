@@ -14,7 +14,7 @@ const aRollout = `{apiVersion: argoproj.io/v1alpha1, kind: Rollout, metadata: {n
 
 // A path in a drill is relative to the drill file. A path in a flag is relative to the working
 // directory.
-func TestAPathInADrillCountsFromItsFile(t *testing.T) {
+func TestPathsAreRelativeToDrillFile(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, dir := range []string{"m", "sub/m"} {
 		if err := os.MkdirAll(dir, 0o755); err != nil {

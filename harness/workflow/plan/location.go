@@ -11,13 +11,13 @@ import (
 
 // location is the source of a value: a flag or a node of the drill file. It is empty for a drill
 // without a file.
-type place struct {
+type location struct {
 	flag string
 	node strictyaml.Node
 }
 
 // wrap prefixes err with the location.
-func (p place) blame(err error) error {
+func (p location) wrap(err error) error {
 	if p.flag != "" {
 		return fmt.Errorf("%s: %w", p.flag, err)
 	}
@@ -25,9 +25,9 @@ func (p place) blame(err error) error {
 }
 
 // paramOrigins maps each parameter to the YAML mapping that sets it.
-type origins map[string]strictyaml.Node
+type paramOrigins map[string]strictyaml.Node
 
-func (o origins) add(key string, mapping, value strictyaml.Node) {
+func (o paramOrigins) add(key string, mapping, value strictyaml.Node) {
 	if !value.IsZero() {
 		o[key] = mapping
 	}
@@ -42,7 +42,7 @@ func atNode(node strictyaml.Node, format string, args ...any) error {
 }
 
 // locateError adds the location of the invalid parameter to err.
-func blame(err error, s scenario.Scenario, node strictyaml.Node, from origins) error {
+func locateError(err error, s scenario.Scenario, node strictyaml.Node, from paramOrigins) error {
 	field, ok := errors.AsType[*scenario.FieldError](err)
 	if !ok {
 		return fmt.Errorf("scenario %s: %w", s.Name(), err)

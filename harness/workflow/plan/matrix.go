@@ -17,16 +17,16 @@ import (
 type axis struct {
 	key    string
 	values []any
-	at     []place
+	at     []location
 }
 
-func cellsOf(d *drills.Drill, i int, w wishes) ([]Cell, error) {
+func cellsOf(d *drills.Drill, i int, w parsedOverrides) ([]Cell, error) {
 	sc, node := d.Spec.Scenarios[i], d.ScenarioNode(i)
 	s, err := scenarios.Get(sc.Name)
 	if err != nil {
 		return nil, err
 	}
-	if err := checkAbsent(d, sc, node, s, w); err != nil {
+	if err := checkMatrixComponents(d, sc, node, s, w); err != nil {
 		return nil, err
 	}
 	axes := axesOf(d, sc, node, s, w)
@@ -45,10 +45,10 @@ func cellsOf(d *drills.Drill, i int, w wishes) ([]Cell, error) {
 }
 
 // checkMatrixComponents rejects a matrix over a component that this provider does not use.
-func checkAbsent(d *drills.Drill, sc drills.Scenario, node strictyaml.Node, s scenario.Scenario, w wishes) error {
-	here := scenario.Versioned(s, w.on(d))
+func checkMatrixComponents(d *drills.Drill, sc drills.Scenario, node strictyaml.Node, s scenario.Scenario, w parsedOverrides) error {
+	here := scenario.VersionedComponents(s, w.capabilities(d))
 	for _, key := range slices.Sorted(maps.Keys(sc.Matrix)) {
-		if !slices.Contains(here, key) && slices.Contains(scenario.Versioned(s, cluster.Everything()), key) {
+		if !slices.Contains(here, key) && slices.Contains(scenario.VersionedComponents(s, cluster.AllCapabilities()), key) {
 			return node.Find("matrix", key).Errorf("%s takes no part in scenario %s with the provider %s; the components there are %s", key, sc.Name, w.providerOf(d), strings.Join(here, ", "))
 		}
 	}
@@ -70,7 +70,7 @@ func cellCount(axes []axis) int {
 
 // axesOf returns the matrix axes: components, then parameters, each sorted by name so that plans
 // are stable.
-func axesOf(d *drills.Drill, sc drills.Scenario, node strictyaml.Node, s scenario.Scenario, w wishes) []axis {
+func axesOf(d *drills.Drill, sc drills.Scenario, node strictyaml.Node, s scenario.Scenario, w parsedOverrides) []axis {
 	var out []axis
 	add := func(key string) {
 		a, list := axis{key: key, values: sc.Matrix[key]}, node.Find("matrix", key)
@@ -78,14 +78,14 @@ func axesOf(d *drills.Drill, sc drills.Scenario, node strictyaml.Node, s scenari
 			a.values, list = d.Spec.Releases[key], d.Node("spec", "releases", key)
 		}
 		for j := range a.values {
-			a.at = append(a.at, place{node: list.Index(j)})
+			a.at = append(a.at, location{node: list.Index(j)})
 		}
 		out = append(out, a)
 	}
-	versioned := scenario.Versioned(s, w.on(d))
+	versioned := scenario.VersionedComponents(s, w.capabilities(d))
 	for _, component := range versioned {
 		if v, ok := w.versions[component]; ok {
-			out = append(out, axis{key: component, values: []any{v.version}, at: []place{{flag: v.flag}}})
+			out = append(out, axis{key: component, values: []any{v.version}, at: []location{{flag: v.flag}}})
 		} else if sc.Matrix[component] != nil || d.Spec.Releases[component] != nil {
 			add(component)
 		}
@@ -133,7 +133,7 @@ func applyAxis(cell *Cell, params any, versioned []string, key string, value any
 		cell.Versions[key] = version
 		return key + "=" + version, nil
 	}
-	if err := at.As(key).Decode(params); err != nil {
+	if err := at.WrapInKey(key).Decode(params); err != nil {
 		return "", err
 	}
 	text, err := json.Marshal(value)

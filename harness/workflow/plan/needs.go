@@ -10,7 +10,7 @@ import (
 // checkNeeds returns an error if the provider does not offer a capability that the scenario needs
 // with these parameters.
 func checkNeeds(provider string, s scenario.Scenario, params any) error {
-	missing := cluster.Offered(provider).Missing(s.Needs(params))
+	missing := cluster.CapabilitiesOf(provider).Missing(s.Needs(params))
 	if len(missing) == 0 {
 		return nil
 	}
@@ -27,40 +27,40 @@ const (
 
 // checkPodCapacity rejects a cell that needs more pods than the nodes can run, because some would
 // stay Pending. If there are workers, kubeadm's taint keeps pods off the control plane node.
-func checkFits(cell *Cell, s scenario.Scenario, params any) error {
-	sized, ok := s.(scenario.Sized)
-	if !ok || !cluster.Offered(cell.Provider).Has(cluster.Kubelet) {
+func checkPodCapacity(cell *Cell, s scenario.Scenario, params any) error {
+	sized, ok := s.(scenario.PodCounter)
+	if !ok || !cluster.CapabilitiesOf(cell.Provider).Has(cluster.Kubelet) {
 		return nil
 	}
 	nodes := max(1, cell.Nodes-1)
 	room := nodes*podsPerNode - systemPods
-	if most := sized.MostPods(params); most > room {
-		return scenario.Refuse("replicas", "up to %d pods at a time, and %d node(s) of provider %s take %d: %d each, less %d of the system; fewer replicas, more workers, or provider %s",
-			most, nodes, cell.Provider, room, podsPerNode, systemPods, cluster.Simulating())
+	if maxPods := sized.MaxPods(params); maxPods > room {
+		return scenario.NewFieldError("replicas", "up to %d pods at a time, and %d node(s) of provider %s take %d: %d each, less %d of the system; fewer replicas, more workers, or provider %s",
+			maxPods, nodes, cell.Provider, room, podsPerNode, systemPods, cluster.SimulatedProviders())
 	}
 	return nil
 }
 
 // CheckSourceBuild returns an error if version names a Kubernetes source directory and the provider
 // can only run releases.
-func CheckBuilt(provider, version string) error {
-	if dir, _ := SplitVersion(version); dir == "" || !released(provider) {
+func CheckSourceBuild(provider, version string) error {
+	if dir, _ := SplitVersion(version); dir == "" || !runsOnlyReleases(provider) {
 		return nil
 	}
-	return fmt.Errorf("provider %s runs a release of Kubernetes, as its node image has it: a directory is for provider %s", provider, cluster.Building())
+	return fmt.Errorf("provider %s runs a release of Kubernetes, as its node image has it: a directory is for provider %s", provider, cluster.CustomBuildProviders())
 }
 
-func released(provider string) bool {
+func runsOnlyReleases(provider string) bool {
 	d, err := cluster.Describe(provider)
-	return err == nil && d.Released
+	return err == nil && d.ReleasesOnly
 }
 
 // checkCustomControlPlane rejects a separate controller manager version or a Kubernetes source
 // directory if the provider takes the whole control plane from a node image.
-func checkSkewable(cell *Cell) error {
-	if _, own := cell.Versions[scenario.ControllerManager]; own && released(cell.Provider) {
+func checkCustomControlPlane(cell *Cell) error {
+	if _, own := cell.Versions[scenario.ControllerManager]; own && runsOnlyReleases(cell.Provider) {
 		return fmt.Errorf("provider %s runs the %s of its node image: a version of its own is for provider %s",
-			cell.Provider, scenario.ControllerManager, cluster.Building())
+			cell.Provider, scenario.ControllerManager, cluster.CustomBuildProviders())
 	}
-	return CheckBuilt(cell.Provider, cell.Versions[scenario.Kubernetes])
+	return CheckSourceBuild(cell.Provider, cell.Versions[scenario.Kubernetes])
 }

@@ -9,7 +9,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-func TestReleasesOnceForAllScenarios(t *testing.T) {
+func TestReleasesApplyToAllScenarios(t *testing.T) {
 	const text = `apiVersion: reckon/v1
 kind: Drill
 metadata: {name: d}

@@ -40,9 +40,9 @@ type Overrides struct {
 }
 
 // parsedOverrides is the validated form of Overrides.
-type wishes struct {
+type parsedOverrides struct {
 	set      map[string]*strictyaml.Document
-	versions map[string]versionWish
+	versions map[string]versionOverride
 	provider string
 	// nodeImage overrides the drill's node image.
 	nodeImage         string
@@ -51,22 +51,22 @@ type wishes struct {
 }
 
 // versionOverride is a version and the flag that set it.
-type versionWish struct{ version, flag string }
+type versionOverride struct{ version, flag string }
 
-func parseWishes(d *drills.Drill, o Overrides) (wishes, error) {
-	w := wishes{set: map[string]*strictyaml.Document{}, versions: map[string]versionWish{}, provider: o.Provider, nodeImage: o.NodeImage, repeat: o.Repeat}
+func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
+	w := parsedOverrides{set: map[string]*strictyaml.Document{}, versions: map[string]versionOverride{}, provider: o.Provider, nodeImage: o.NodeImage, repeat: o.Repeat}
 	w.defaultKubernetes = o.DefaultKubernetes
 	provider, err := cluster.Describe(w.providerOf(d))
 	if err != nil {
 		return w, fmt.Errorf("--provider: %w", err)
 	}
-	if o.NodeImage != "" && !provider.Uses(cluster.FieldNodeImage) {
+	if o.NodeImage != "" && !provider.UsesField(cluster.FieldNodeImage) {
 		return w, fmt.Errorf("--node-image means nothing to the provider %s", provider.Name)
 	}
 	if err := cluster.CheckNodeImage(o.NodeImage); err != nil {
 		return w, fmt.Errorf("--node-image: %w", err)
 	}
-	if err := w.checkForeign(d, provider); err != nil {
+	if err := w.checkUnsupportedFields(d, provider); err != nil {
 		return w, err
 	}
 	if o.Repeat < 0 || o.Repeat > 1000 {
@@ -78,8 +78,8 @@ func parseWishes(d *drills.Drill, o Overrides) (wishes, error) {
 		if err != nil {
 			return w, err
 		}
-		params = distinct(params, scenario.Names(s.Defaults()))
-		components = distinct(components, scenario.Versioned(s, w.on(d)))
+		params = appendUnique(params, scenario.ParamNames(s.Defaults()))
+		components = appendUnique(components, scenario.VersionedComponents(s, w.capabilities(d)))
 	}
 	for _, kv := range o.Set {
 		key, value, ok := strings.Cut(kv, "=")
@@ -95,7 +95,7 @@ func parseWishes(d *drills.Drill, o Overrides) (wishes, error) {
 		}
 		w.set[key] = doc
 	}
-	for _, own := range []struct{ param, kind, file string }{{rolloutspec.Param, "Rollout", o.Rollout}, {"deployment", "Deployment", o.Deployment}, {"statefulset", "StatefulSet", o.StatefulSet}} {
+	for _, own := range []struct{ param, kind, file string }{{rolloutspec.ManifestParam, "Rollout", o.Rollout}, {"deployment", "Deployment", o.Deployment}, {"statefulset", "StatefulSet", o.StatefulSet}} {
 		if own.file == "" {
 			continue
 		}
@@ -129,11 +129,11 @@ func parseWishes(d *drills.Drill, o Overrides) (wishes, error) {
 
 // checkUnsupportedFields rejects cluster fields that the drill's provider does not use. If
 // --provider selects another provider, such fields are ignored.
-func (w wishes) checkForeign(d *drills.Drill, provider cluster.Description) error {
+func (w parsedOverrides) checkUnsupportedFields(d *drills.Drill, provider cluster.Description) error {
 	if provider.Name != d.Spec.Cluster.Provider {
 		return nil
 	}
-	for _, field := range provider.Foreign() {
+	for _, field := range provider.UnsupportedFields() {
 		if node := d.Node("spec", "cluster", field); !node.IsZero() {
 			return node.Errorf("means nothing to the provider %s", provider.Name)
 		}
@@ -142,26 +142,28 @@ func (w wishes) checkForeign(d *drills.Drill, provider cluster.Description) erro
 }
 
 // providerOf returns the provider that the drill's cells run on.
-func (w wishes) providerOf(d *drills.Drill) string {
+func (w parsedOverrides) providerOf(d *drills.Drill) string {
 	return cmp.Or(w.provider, d.Spec.Cluster.Provider)
 }
 
 // capabilities returns the capabilities of the selected provider.
-func (w wishes) on(d *drills.Drill) cluster.Capabilities { return cluster.Offered(w.providerOf(d)) }
+func (w parsedOverrides) capabilities(d *drills.Drill) cluster.Capabilities {
+	return cluster.CapabilitiesOf(w.providerOf(d))
+}
 
-func (w wishes) addVersion(component, version, flag string) error {
+func (w parsedOverrides) addVersion(component, version, flag string) error {
 	if err := drills.CheckVersion(version); err != nil {
 		return fmt.Errorf("%s: %w", flag, err)
 	}
 	if _, twice := w.versions[component]; twice {
 		return fmt.Errorf("%s: %s is given twice; a matrix of versions belongs into a drill file", flag, component)
 	}
-	w.versions[component] = versionWish{version, flag}
+	w.versions[component] = versionOverride{version, flag}
 	return nil
 }
 
 // appendUnique appends the entries of more that names does not contain yet.
-func distinct(names, more []string) []string {
+func appendUnique(names, more []string) []string {
 	for _, name := range more {
 		if !slices.Contains(names, name) {
 			names = append(names, name)

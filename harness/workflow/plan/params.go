@@ -13,15 +13,15 @@ import (
 )
 
 // finalizeCell validates the parameters, stores them in the cell and estimates the run's duration.
-func finish(cell *Cell, s scenario.Scenario, params any, node strictyaml.Node, from origins) error {
-	if err := load(s, params, node, from); err != nil {
+func finalizeCell(cell *Cell, s scenario.Scenario, params any, node strictyaml.Node, from paramOrigins) error {
+	if err := loadParamFiles(s, params, node, from); err != nil {
 		return err
 	}
-	if err := settleReleases(cell, s, params); err != nil {
-		return blame(err, s, node, from)
+	if err := applyUpgradeVersions(cell, s, params); err != nil {
+		return locateError(err, s, node, from)
 	}
-	for _, component := range s.Components(cluster.Offered(cell.Provider)) {
-		for _, version := range append([]string{cell.Versions[component]}, cell.Later[component]...) {
+	for _, component := range s.Components(cluster.CapabilitiesOf(cell.Provider)) {
+		for _, version := range append([]string{cell.Versions[component]}, cell.UpgradeVersions[component]...) {
 			if dir, base := SplitVersion(version); dir != "" && base == "" {
 				return atNode(node, "%s=%s: which release is the directory based on? Say %s@v1.8.2 or the like, so that it is held against that model", component, dir, dir)
 			}
@@ -33,19 +33,19 @@ func finish(cell *Cell, s scenario.Scenario, params any, node strictyaml.Node, f
 		}
 		return node.Errorf("%v", err)
 	}
-	if err := cmp.Or(check(s, params, ModelVersions(cell.Versions)), checkFits(cell, s, params)); err != nil {
-		return blame(workload.Blame(params, rolloutspec.Blame(params, err)), s, node, from)
+	if err := cmp.Or(checkParams(s, params, ModelVersions(cell.Versions)), checkPodCapacity(cell, s, params)); err != nil {
+		return locateError(workload.LocateFieldError(params, rolloutspec.WithManifestLocation(params, err)), s, node, from)
 	}
 	raw, err := json.Marshal(params)
 	if err != nil {
 		return err
 	}
 	cell.Params = raw
-	on := cluster.Offered(cell.Provider)
-	cell.SharesCluster = shares(s, params, on)
-	expected := s.Expected(params)
+	on := cluster.CapabilitiesOf(cell.Provider)
+	cell.SharesCluster = canShareCluster(s, params, on)
+	expected := s.ExpectedDuration(params)
 	if on.Has(cluster.Kubelet) {
-		expected += podTime
+		expected += podOverhead
 	}
 	if !cell.SharesCluster {
 		expected += clusterOverhead(cell.Provider)
@@ -55,26 +55,26 @@ func finish(cell *Cell, s scenario.Scenario, params any, node strictyaml.Node, f
 }
 
 // loadParamFiles reads the files that the parameters refer to.
-func load(s scenario.Scenario, params any, node strictyaml.Node, from origins) error {
+func loadParamFiles(s scenario.Scenario, params any, node strictyaml.Node, from paramOrigins) error {
 	given := func(param string) (string, bool) {
 		at, ok := from[param]
 		return at.Dir(), ok
 	}
-	if err := cmp.Or(rolloutspec.Load(params, given), workload.Load(params, given)); err != nil {
-		return blame(err, s, node, from)
+	if err := cmp.Or(rolloutspec.Load(params, given), workload.LoadManifest(params, given)); err != nil {
+		return locateError(err, s, node, from)
 	}
 	loader, ok := s.(scenario.Loader)
 	if !ok {
 		return nil
 	}
 	if err := loader.Load(params, func(param string) string { return from[param].Dir() }); err != nil {
-		return blame(err, s, node, from)
+		return locateError(err, s, node, from)
 	}
 	return nil
 }
 
 // checkParams checks the parameters' bounds and then runs the scenario's own validation.
-func check(s scenario.Scenario, params any, versions map[string]string) error {
+func checkParams(s scenario.Scenario, params any, versions map[string]string) error {
 	if err := scenario.CheckBounds(params); err != nil {
 		return err
 	}

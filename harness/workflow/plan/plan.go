@@ -30,18 +30,18 @@ func New(d *drills.Drill, o Overrides) (*Plan, error) {
 	if o.Parallel > 0 {
 		p.Parallel = o.Parallel
 	}
-	wishes, err := parseWishes(d, o)
+	overrides, err := parseOverrides(d, o)
 	if err != nil {
 		return nil, err
 	}
 	for i := range d.Spec.Scenarios {
-		cells, err := cellsOf(d, i, wishes)
+		cells, err := cellsOf(d, i, overrides)
 		if err != nil {
 			return nil, err
 		}
 		p.Cells = append(p.Cells, cells...)
 	}
-	p.number()
+	p.numberDuplicates()
 	return p, nil
 }
 
@@ -81,11 +81,11 @@ func (p *Plan) Hash() string {
 
 // ExpectedDuration estimates how long the plan takes with Parallel concurrent runs. It is never
 // less than the longest run.
-func (p *Plan) Expected() time.Duration {
+func (p *Plan) ExpectedDuration() time.Duration {
 	var total, longest time.Duration
 	for _, c := range p.Cells {
-		total += c.Expected() * time.Duration(c.Repeat)
-		longest = max(longest, c.Expected())
+		total += c.ExpectedDuration() * time.Duration(c.Repeat)
+		longest = max(longest, c.ExpectedDuration())
 	}
 	expected := max(longest, total/time.Duration(max(p.Parallel, 1)))
 	if i := slices.IndexFunc(p.Cells, func(c Cell) bool { return c.SharesCluster }); i >= 0 {
@@ -95,7 +95,7 @@ func (p *Plan) Expected() time.Duration {
 }
 
 // numberDuplicates makes cell names unique by appending #2, #3 and so on.
-func (p *Plan) number() {
+func (p *Plan) numberDuplicates() {
 	seen := map[string]int{}
 	for i := range p.Cells {
 		name := p.Cells[i].Name

@@ -30,9 +30,9 @@ func TestShippedDrillsGiveTheirGoldenPlans(t *testing.T) {
 			var text strings.Builder
 			for _, c := range p.Cells {
 				fmt.Fprintf(&text, "%s\n  file name %s\n  versions %v\n  params %s\n  guards %v, gate %v, repeat %d, provider %s, expected %s\n",
-					c.Name, c.Slug(), c.Versions, c.Params, c.Guards, c.Gate, c.Repeat, c.Provider, c.Expected())
+					c.Name, c.Slug(), c.Versions, c.Params, c.Guards, c.Gate, c.Repeat, c.Provider, c.ExpectedDuration())
 			}
-			fmt.Fprintf(&text, "expected %s, hash %s\n", p.Expected(), p.Hash())
+			fmt.Fprintf(&text, "expected %s, hash %s\n", p.ExpectedDuration(), p.Hash())
 			golden.Check(t, name+".golden", []byte(text.String()))
 		})
 	}
@@ -41,7 +41,7 @@ func TestShippedDrillsGiveTheirGoldenPlans(t *testing.T) {
 // head is the start of a drill with one scenario. Tests append the scenario's fields.
 const head = "apiVersion: reckon/v1\nkind: Drill\nmetadata: {name: d}\nspec:\n  scenarios:\n  - name: rollback-window\n"
 
-func load(t *testing.T, text string) *drills.Drill {
+func loadParamFiles(t *testing.T, text string) *drills.Drill {
 	t.Helper()
 	d, err := drills.Load("d.yaml", []byte(text))
 	if err != nil {
@@ -52,7 +52,7 @@ func load(t *testing.T, text string) *drills.Drill {
 
 func planOf(t *testing.T, text string, o plan.Overrides) *plan.Plan {
 	t.Helper()
-	p, err := plan.New(load(t, text), o)
+	p, err := plan.New(loadParamFiles(t, text), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +69,7 @@ func param(t *testing.T, c plan.Cell, name string) any {
 	return params[name]
 }
 
-func TestTheLaterSourceOfAParameterWins(t *testing.T) {
+func TestParameterPrecedence(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		body string
@@ -161,7 +161,7 @@ func TestKubernetesVersion(t *testing.T) {
 	}
 }
 
-func TestControllerManagerIsNamedWhereItDiffers(t *testing.T) {
+func TestControllerManagerIsListedOnlyIfDifferent(t *testing.T) {
 	t.Parallel()
 	skewed := strings.Replace(head, "spec:\n", "spec:\n  cluster: {kubernetes: v1.37.2, controllerManager: v1.36.3}\n", 1)
 	same := strings.Replace(head, "spec:\n", "spec:\n  cluster: {kubernetes: v1.36.3, controllerManager: v1.36.3}\n", 1)
@@ -213,18 +213,18 @@ func TestVersionSkewPolicy(t *testing.T) {
 		{"./k@v1.37.2", "v1.38.0"}:      "v1.37 and v1.36",
 	} {
 		o := plan.Overrides{Kubernetes: pair[0], Versions: []string{"kube-controller-manager=" + pair[1]}}
-		_, err := plan.New(load(t, head), o)
+		_, err := plan.New(loadParamFiles(t, head), o)
 		if allowed == "" && err != nil || allowed != "" && (err == nil || !strings.HasSuffix(err.Error(), "allows "+allowed)) {
 			t.Errorf("%v: %v, want allowed %q", pair, err, allowed)
 		}
 	}
-	_, err := plan.New(load(t, head), plan.Overrides{Versions: []string{"kube-controller-manager=./k"}})
+	_, err := plan.New(loadParamFiles(t, head), plan.Overrides{Versions: []string{"kube-controller-manager=./k"}})
 	if want := "--version kube-controller-manager=./k: kube-controller-manager=./k: which release is the directory based on? Say ./k@v1.37.2 or the like, so that the version skew can be checked"; fmt.Sprint(err) != want {
 		t.Errorf("error\n got %v\nwant %s", err, want)
 	}
 }
 
-func TestForbiddenSkewIsBlamedOnItsSource(t *testing.T) {
+func TestSkewErrorHasLocation(t *testing.T) {
 	t.Parallel()
 	const why = "kube-controller-manager v1.35.4 cannot run against the kube-apiserver of kubernetes v1.37.2: the version skew policy of Kubernetes allows v1.37 and v1.36"
 	field := strings.Replace(head, "spec:\n", "spec:\n  cluster:\n    controllerManager: v1.35.4\n    kubernetes: v1.36.3\n", 1)
@@ -241,14 +241,14 @@ func TestForbiddenSkewIsBlamedOnItsSource(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if _, err := plan.New(load(t, c.text), c.o); fmt.Sprint(err) != c.want {
+			if _, err := plan.New(loadParamFiles(t, c.text), c.o); fmt.Sprint(err) != c.want {
 				t.Errorf("error\n got %v\nwant %s", err, c.want)
 			}
 		})
 	}
 }
 
-func TestBadWishesAreRefused(t *testing.T) {
+func TestInvalidOverridesAreRejected(t *testing.T) {
 	t.Parallel()
 	const names = "rollout, replicas, minPodsPerReplicaSet, steps, routing, rollbackWindow, scaleDownDelaySeconds, dynamicStableScale, oldReplicaSet, ramp, quiet, rate, concurrency, work"
 	for name, c := range map[string]struct {
@@ -276,7 +276,7 @@ func TestBadWishesAreRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			for source, d := range map[string]*drills.Drill{"file": load(t, head), "scenario": drills.ForScenario("rollback-window")} {
+			for source, d := range map[string]*drills.Drill{"file": loadParamFiles(t, head), "scenario": drills.ForScenario("rollback-window")} {
 				if _, err := plan.New(d, c.o); fmt.Sprint(err) != c.want {
 					t.Errorf("drill from a %s: error\n got %v\nwant %s", source, err, c.want)
 				}
@@ -285,7 +285,7 @@ func TestBadWishesAreRefused(t *testing.T) {
 	}
 }
 
-func TestAValueThatDoesNotFitIsBlamedOnItsSource(t *testing.T) {
+func TestInvalidValueErrorHasLocation(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ body, want string }{
 		"params":     {"    params:\n      ramp: 1ms\n", `d.yaml:8: spec.scenarios[0].params.ramp: 1ms is too short, expected 200ms to 1h`},
@@ -297,7 +297,7 @@ func TestAValueThatDoesNotFitIsBlamedOnItsSource(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if _, err := plan.New(load(t, head+c.body), plan.Overrides{}); fmt.Sprint(err) != c.want {
+			if _, err := plan.New(loadParamFiles(t, head+c.body), plan.Overrides{}); fmt.Sprint(err) != c.want {
 				t.Errorf("error\n got %v\nwant %s", err, c.want)
 			}
 		})
@@ -337,7 +337,7 @@ func TestHash(t *testing.T) {
 	}
 }
 
-func TestWhoSharesACluster(t *testing.T) {
+func TestSharesCluster(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		scenario, params string
@@ -369,12 +369,12 @@ func TestWhoSharesACluster(t *testing.T) {
 }
 
 // A run on a shared cluster does not include the time to start one.
-func TestAClusterOfItsOwnTakesItsTime(t *testing.T) {
+func TestDedicatedClusterAddsOverhead(t *testing.T) {
 	t.Parallel()
 	p := planOf(t, strings.Replace(head, "rollback-window", "rolling-update", 1)+"    params: {startup: 1s}\n    matrix: {replicas: [199, 200]}\n", plan.Overrides{})
 	shared, own := p.Cells[0], p.Cells[1]
-	if !shared.SharesCluster || own.SharesCluster || own.Expected()-shared.Expected() < 5*time.Second {
-		t.Errorf("199 pods take %s (shared: %t), 200 pods %s (shared: %t)", shared.Expected(), shared.SharesCluster, own.Expected(), own.SharesCluster)
+	if !shared.SharesCluster || own.SharesCluster || own.ExpectedDuration()-shared.ExpectedDuration() < 5*time.Second {
+		t.Errorf("199 pods take %s (shared: %t), 200 pods %s (shared: %t)", shared.ExpectedDuration(), shared.SharesCluster, own.ExpectedDuration(), own.SharesCluster)
 	}
 }
 
@@ -387,16 +387,16 @@ func TestParallel(t *testing.T) {
 		want int
 		err  string
 	}{
-		"one at a time without a word":   {load(t, head), 0, 1, ""},
-		"as the drill says":              {load(t, four), 0, 4, ""},
-		"the most that a drill can say":  {load(t, strings.Replace(four, "4", "64", 1)), 0, 64, ""},
-		"the command line's on its own":  {load(t, head), 3, 3, ""},
-		"the command line's, over it":    {load(t, four), 1, 1, ""},
-		"the most":                       {load(t, four), 64, 64, ""},
+		"one at a time without a word":   {loadParamFiles(t, head), 0, 1, ""},
+		"as the drill says":              {loadParamFiles(t, four), 0, 4, ""},
+		"the most that a drill can say":  {loadParamFiles(t, strings.Replace(four, "4", "64", 1)), 0, 64, ""},
+		"the command line's on its own":  {loadParamFiles(t, head), 3, 3, ""},
+		"the command line's, over it":    {loadParamFiles(t, four), 1, 1, ""},
+		"the most":                       {loadParamFiles(t, four), 64, 64, ""},
 		"a scenario without a file":      {drills.ForScenario("rolling-update"), 0, 1, ""},
 		"the same with the command line": {drills.ForScenario("rolling-update"), 8, 8, ""},
-		"too many":                       {load(t, four), 65, 0, "--parallel: 65 is no number of runs at a time, expected 1 to 64"},
-		"fewer than none":                {load(t, four), -1, 0, "--parallel: -1 is no number of runs at a time, expected 1 to 64"},
+		"too many":                       {loadParamFiles(t, four), 65, 0, "--parallel: 65 is no number of runs at a time, expected 1 to 64"},
+		"fewer than none":                {loadParamFiles(t, four), -1, 0, "--parallel: -1 is no number of runs at a time, expected 1 to 64"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -430,7 +430,7 @@ func TestHashDoesNotDependOnParallel(t *testing.T) {
 	}
 }
 
-func TestCellsThatLookAlikeAreNumbered(t *testing.T) {
+func TestDuplicateCellNamesAreNumbered(t *testing.T) {
 	t.Parallel()
 	p := planOf(t, head+"    matrix: {argo-rollouts: [v1.8.2, v1.8.2]}\n  - name: rollback-window\n  - name: rollback-window\n    params: {replicas: 4}\n  - name: rollback-window\n", plan.Overrides{})
 	var got []string
@@ -470,13 +470,13 @@ func TestVersionsOfDirectories(t *testing.T) {
 func TestExpectedTimeAddsUp(t *testing.T) {
 	t.Parallel()
 	p := planOf(t, head+"    matrix: {replicas: [4, 8]}\n", plan.Overrides{Repeat: 3, Set: []string{"ramp=2s"}})
-	if a, b := p.Cells[0].Expected(), p.Cells[1].Expected(); b-a != 8*time.Second || p.Expected() != 3*(a+b) {
-		t.Errorf("cells %s and %s, plan %s", a, b, p.Expected())
+	if a, b := p.Cells[0].ExpectedDuration(), p.Cells[1].ExpectedDuration(); b-a != 8*time.Second || p.ExpectedDuration() != 3*(a+b) {
+		t.Errorf("cells %s and %s, plan %s", a, b, p.ExpectedDuration())
 	}
 }
 
 // Concurrent runs divide the total time, but the plan takes at least as long as its longest run.
-func TestExpectedTimeWithRunsSideBySide(t *testing.T) {
+func TestExpectedDurationWithParallelRuns(t *testing.T) {
 	t.Parallel()
 	cells := func(seconds ...float64) []plan.Cell {
 		var out []plan.Cell
@@ -500,13 +500,13 @@ func TestExpectedTimeWithRunsSideBySide(t *testing.T) {
 		"repetitions":                   {plan.Plan{Parallel: 2, Cells: repeated}, 40 * time.Second},
 		"repetitions of one cell":       {plan.Plan{Parallel: 8, Cells: repeated}, 20 * time.Second},
 	} {
-		if got := c.plan.Expected(); got != c.want {
+		if got := c.plan.ExpectedDuration(); got != c.want {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
 		}
 	}
 }
 
-func TestCellsOfOneClusterComeTogether(t *testing.T) {
+func TestGroupByCluster(t *testing.T) {
 	t.Parallel()
 	cell := func(name, provider string, shares bool, versions ...string) plan.Cell {
 		v := map[string]string{}
@@ -534,7 +534,7 @@ func TestCellsOfOneClusterComeTogether(t *testing.T) {
 			t.Parallel()
 			before := slices.Clone(c.cells)
 			var got []string
-			for _, cell := range plan.ByCluster(c.cells) {
+			for _, cell := range plan.GroupByCluster(c.cells) {
 				got = append(got, cell.Name)
 			}
 			if strings.Join(got, " ") != c.want {
@@ -550,11 +550,11 @@ func TestCellsOfOneClusterComeTogether(t *testing.T) {
 }
 
 // drillOn returns a drill with the given cluster and one scenario.
-func on(cluster, scenario string) string {
+func drillOn(cluster, scenario string) string {
 	return "apiVersion: reckon/v1\nkind: Drill\nmetadata: {name: d}\nspec:\n  cluster: " + cluster + "\n  scenarios:\n  - " + scenario + "\n"
 }
 
-func TestWhatAProviderCannotDoIsRefusedWhenPlanning(t *testing.T) {
+func TestProviderLimitsAreCheckedWhenPlanning(t *testing.T) {
 	t.Parallel()
 	const restart, rollback = "{name: single-replica-restart}", "{name: rollback-window}"
 	for name, c := range map[string]struct {
@@ -562,25 +562,25 @@ func TestWhatAProviderCannotDoIsRefusedWhenPlanning(t *testing.T) {
 		o    plan.Overrides
 		want string // empty if planning succeeds
 	}{
-		"an option for an image":                    {on("{provider: kind}", restart), plan.Overrides{NodeImage: "--privileged"}, `--node-image: "--privileged" is no image of nodes`},
-		"an image for simulated nodes":              {on("{provider: embedded, nodeImage: build}", restart), plan.Overrides{}, "d.yaml:5: spec.cluster.nodeImage: means nothing to the provider embedded"},
-		"workers of simulated nodes":                {on("{provider: embedded, workers: 2}", restart), plan.Overrides{}, "d.yaml:5: spec.cluster.workers: means nothing to the provider embedded"},
-		"simulated nodes on real ones":              {on("{provider: kind, nodes: 2}", restart), plan.Overrides{}, "d.yaml:5: spec.cluster.nodes: means nothing to the provider kind"},
-		"an image, and another provider by flag":    {on("{provider: kind, nodeImage: build}", restart), plan.Overrides{Provider: "embedded"}, ""},
-		"sources of Kubernetes for real nodes":      {on("{provider: kind}", restart), plan.Overrides{Kubernetes: "./k@v1.37.2"}, "--kubernetes ./k@v1.37.2: provider kind runs a release of Kubernetes"},
-		"istiod where there is none":                {on("{provider: embedded}", "{name: rollback-window, matrix: {istiod: [v1.27.0]}}"), plan.Overrides{}, "spec.scenarios[0].matrix.istiod: istiod takes no part in scenario rollback-window with the provider embedded; the components there are argo-rollouts, kubernetes, kube-controller-manager"},
-		"more pods than a node takes":               {on("{provider: kind}", rollback), plan.Overrides{Set: []string{"replicas=48"}}, "replicas: up to 96 pods at a time, and 1 node(s) of provider kind take 95"},
-		"as many pods as a node takes":              {on("{provider: kind}", rollback), plan.Overrides{Set: []string{"replicas=47"}}, ""},
-		"more pods than a worker takes":             {on("{provider: kind, workers: 1}", rollback), plan.Overrides{Set: []string{"replicas=48"}}, "1 node(s) of provider kind take 95"},
-		"two workers take more":                     {on("{provider: kind, workers: 2}", rollback), plan.Overrides{Set: []string{"replicas=48"}}, ""},
-		"simulated nodes take any":                  {on("{provider: embedded}", rollback), plan.Overrides{Set: []string{"replicas=400"}}, ""},
-		"an update with its surge":                  {on("{provider: kind}", "{name: rolling-update, params: {replicas: 80, maxSurge: 20%}}"), plan.Overrides{}, "replicas: up to 96 pods at a time"},
-		"the least surge of as many":                {on("{provider: kind}", "{name: rolling-update, params: {replicas: 80, maxSurge: 1}}"), plan.Overrides{}, ""},
-		"more surge than there are pods to replace": {on("{provider: kind}", "{name: rolling-update, params: {replicas: 4, maxSurge: 500}}"), plan.Overrides{}, ""},
+		"an option for an image":                    {drillOn("{provider: kind}", restart), plan.Overrides{NodeImage: "--privileged"}, `--node-image: "--privileged" is no image of nodes`},
+		"an image for simulated nodes":              {drillOn("{provider: embedded, nodeImage: build}", restart), plan.Overrides{}, "d.yaml:5: spec.cluster.nodeImage: means nothing to the provider embedded"},
+		"workers of simulated nodes":                {drillOn("{provider: embedded, workers: 2}", restart), plan.Overrides{}, "d.yaml:5: spec.cluster.workers: means nothing to the provider embedded"},
+		"simulated nodes on real ones":              {drillOn("{provider: kind, nodes: 2}", restart), plan.Overrides{}, "d.yaml:5: spec.cluster.nodes: means nothing to the provider kind"},
+		"an image, and another provider by flag":    {drillOn("{provider: kind, nodeImage: build}", restart), plan.Overrides{Provider: "embedded"}, ""},
+		"sources of Kubernetes for real nodes":      {drillOn("{provider: kind}", restart), plan.Overrides{Kubernetes: "./k@v1.37.2"}, "--kubernetes ./k@v1.37.2: provider kind runs a release of Kubernetes"},
+		"istiod where there is none":                {drillOn("{provider: embedded}", "{name: rollback-window, matrix: {istiod: [v1.27.0]}}"), plan.Overrides{}, "spec.scenarios[0].matrix.istiod: istiod takes no part in scenario rollback-window with the provider embedded; the components there are argo-rollouts, kubernetes, kube-controller-manager"},
+		"more pods than a node takes":               {drillOn("{provider: kind}", rollback), plan.Overrides{Set: []string{"replicas=48"}}, "replicas: up to 96 pods at a time, and 1 node(s) of provider kind take 95"},
+		"as many pods as a node takes":              {drillOn("{provider: kind}", rollback), plan.Overrides{Set: []string{"replicas=47"}}, ""},
+		"more pods than a worker takes":             {drillOn("{provider: kind, workers: 1}", rollback), plan.Overrides{Set: []string{"replicas=48"}}, "1 node(s) of provider kind take 95"},
+		"two workers take more":                     {drillOn("{provider: kind, workers: 2}", rollback), plan.Overrides{Set: []string{"replicas=48"}}, ""},
+		"simulated nodes take any":                  {drillOn("{provider: embedded}", rollback), plan.Overrides{Set: []string{"replicas=400"}}, ""},
+		"an update with its surge":                  {drillOn("{provider: kind}", "{name: rolling-update, params: {replicas: 80, maxSurge: 20%}}"), plan.Overrides{}, "replicas: up to 96 pods at a time"},
+		"the least surge of as many":                {drillOn("{provider: kind}", "{name: rolling-update, params: {replicas: 80, maxSurge: 1}}"), plan.Overrides{}, ""},
+		"more surge than there are pods to replace": {drillOn("{provider: kind}", "{name: rolling-update, params: {replicas: 4, maxSurge: 500}}"), plan.Overrides{}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			_, err := plan.New(load(t, c.text), c.o)
+			_, err := plan.New(loadParamFiles(t, c.text), c.o)
 			switch {
 			case c.want == "" && err != nil:
 				t.Errorf("refused: %v", err)
@@ -591,7 +591,7 @@ func TestWhatAProviderCannotDoIsRefusedWhenPlanning(t *testing.T) {
 	}
 }
 
-func TestJoinAlternatesAndTellsNamesApart(t *testing.T) {
+func TestJoinInterleavesAndRenamesDuplicates(t *testing.T) {
 	t.Parallel()
 	cells := func(names ...string) *plan.Plan {
 		p := &plan.Plan{Drill: "d", Parallel: len(names)}

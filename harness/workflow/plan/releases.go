@@ -12,7 +12,7 @@ import (
 
 // applyUpgradeVersions copies the versions that an upgrade scenario's parameters select into the
 // cell.
-func settleReleases(cell *Cell, s scenario.Scenario, params any) error {
+func applyUpgradeVersions(cell *Cell, s scenario.Scenario, params any) error {
 	u, ok := s.(scenario.Upgrader)
 	if !ok {
 		return nil
@@ -23,25 +23,25 @@ func settleReleases(cell *Cell, s scenario.Scenario, params any) error {
 		}
 		for _, version := range releases {
 			if err := drills.CheckVersion(version); err != nil {
-				return refuseValue(params, version, err)
+				return errorForValue(params, version, err)
 			}
 		}
 		cell.Versions[component] = releases[0]
 		if later := slices.DeleteFunc(releases[1:], func(v string) bool { return v == releases[0] }); len(later) > 0 {
-			if cell.Later == nil {
-				cell.Later = map[string][]string{}
+			if cell.UpgradeVersions == nil {
+				cell.UpgradeVersions = map[string][]string{}
 			}
-			cell.Later[component] = later
+			cell.UpgradeVersions[component] = later
 		}
 	}
 	return nil
 }
 
 // errorForValue attributes err to the parameter that has the given value.
-func refuseValue(params any, value string, err error) error {
-	for _, p := range scenario.Describe(params) {
+func errorForValue(params any, value string, err error) error {
+	for _, p := range scenario.DescribeParams(params) {
 		if p.Default == strconv.Quote(value) {
-			return scenario.Refuse(p.Name, "%v", err)
+			return scenario.NewFieldError(p.Name, "%v", err)
 		}
 	}
 	return err
@@ -49,8 +49,8 @@ func refuseValue(params any, value string, err error) error {
 
 // TestsKubernetesVersion reports whether the cell's Kubernetes version is under test: a flag or a
 // matrix selected it, which puts it into the cell's name, or the scenario upgrades it.
-func (c Cell) AboutKubernetes() bool {
-	return strings.Contains(c.Name, scenario.Kubernetes+"=") || c.Later[scenario.Kubernetes] != nil
+func (c Cell) TestsKubernetesVersion() bool {
+	return strings.Contains(c.Name, scenario.Kubernetes+"=") || c.UpgradeVersions[scenario.Kubernetes] != nil
 }
 
 // Components lists the cell's components and versions, sorted by name. An upgraded component shows
@@ -58,12 +58,12 @@ func (c Cell) AboutKubernetes() bool {
 func (c Cell) Components() []string {
 	var out []string
 	for _, name := range slices.Sorted(maps.Keys(c.Versions)) {
-		out = append(out, name+" "+c.course(name))
+		out = append(out, name+" "+c.versionSequence(name))
 	}
 	return out
 }
 
 // versionSequence joins a component's initial version and its upgrade versions with arrows.
-func (c Cell) course(component string) string {
-	return strings.Join(append([]string{c.Versions[component]}, c.Later[component]...), " → ")
+func (c Cell) versionSequence(component string) string {
+	return strings.Join(append([]string{c.Versions[component]}, c.UpgradeVersions[component]...), " → ")
 }

@@ -11,7 +11,7 @@ import (
 // Shard identifies the part of a plan that one machine runs.
 type Shard struct {
 	// Number ranges from 1 to Total.
-	Number, Of int
+	Number, Total int
 }
 
 // ParseShard parses a shard in the form NUMBER/TOTAL, such as 2/8.
@@ -20,14 +20,14 @@ func ParseShard(text string) (Shard, error) {
 	s := Shard{}
 	var err, errOf error
 	s.Number, err = strconv.Atoi(number)
-	s.Of, errOf = strconv.Atoi(of)
-	if err != nil || errOf != nil || s.Number < 1 || s.Number > s.Of {
+	s.Total, errOf = strconv.Atoi(of)
+	if err != nil || errOf != nil || s.Number < 1 || s.Number > s.Total {
 		return Shard{}, fmt.Errorf("%q is no shard, expected NUMBER/ALL from 1 on, such as 1/8 to 8/8", text)
 	}
 	return s, nil
 }
 
-func (s Shard) String() string { return fmt.Sprintf("%d/%d", s.Number, s.Of) }
+func (s Shard) String() string { return fmt.Sprintf("%d/%d", s.Number, s.Total) }
 
 // MarshalText encodes the shard as NUMBER/TOTAL.
 func (s Shard) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
@@ -41,26 +41,26 @@ func (s *Shard) UnmarshalText(text []byte) (err error) {
 // SplitIntoShards divides cells among shards. It keeps cells that share a cluster adjacent and
 // minimizes the duration of the longest shard. The result depends only on the cells, so every
 // machine computes the same split. There cannot be more shards than cells.
-func Deal(cells []Cell, shards int) ([][]Cell, error) {
+func SplitIntoShards(cells []Cell, shards int) ([][]Cell, error) {
 	if shards < 1 || shards > len(cells) {
 		return nil, fmt.Errorf("%d cells cannot be dealt to %d shards, expected 1 to %d", len(cells), shards, len(cells))
 	}
-	cells = ByCluster(cells)
-	low, high := time.Duration(0), Lasts(cells)
+	cells = GroupByCluster(cells)
+	low, high := time.Duration(0), TotalDuration(cells)
 	for low < high { // binary search for the shortest feasible duration
 		middle := low + (high-low)/2
-		if cut(cells, shards, middle) == nil {
+		if splitWithin(cells, shards, middle) == nil {
 			low = middle + time.Millisecond
 		} else {
 			high = middle
 		}
 	}
-	return cut(cells, shards, high), nil
+	return splitWithin(cells, shards, high), nil
 }
 
 // splitWithin fills each shard up to the time limit, leaving at least one cell for every later
 // shard. It returns nil if the cells do not fit.
-func cut(cells []Cell, shards int, within time.Duration) [][]Cell {
+func splitWithin(cells []Cell, shards int, within time.Duration) [][]Cell {
 	var out [][]Cell
 	for begin := 0; begin < len(cells); {
 		left := shards - len(out)
@@ -68,10 +68,10 @@ func cut(cells []Cell, shards int, within time.Duration) [][]Cell {
 			return nil
 		}
 		end := begin + 1
-		for end < len(cells) && len(cells)-end >= left && Lasts(cells[begin:end+1]) <= within {
+		for end < len(cells) && len(cells)-end >= left && TotalDuration(cells[begin:end+1]) <= within {
 			end++
 		}
-		if Lasts(cells[begin:end]) > within {
+		if TotalDuration(cells[begin:end]) > within {
 			return nil
 		}
 		out = append(out, cells[begin:end])
@@ -82,12 +82,12 @@ func cut(cells []Cell, shards int, within time.Duration) [][]Cell {
 
 // TotalDuration estimates how long one machine needs to run all cells sequentially, including
 // starting and stopping shared clusters.
-func Lasts(cells []Cell) time.Duration {
+func TotalDuration(cells []Cell) time.Duration {
 	var total time.Duration
 	var clusters []Cell
 	for _, c := range cells {
-		total += c.Expected() * time.Duration(c.Repeat)
-		if c.SharesCluster && !slices.ContainsFunc(clusters, func(up Cell) bool { return up.Serves(c) }) {
+		total += c.ExpectedDuration() * time.Duration(c.Repeat)
+		if c.SharesCluster && !slices.ContainsFunc(clusters, func(up Cell) bool { return up.CanShareClusterWith(c) }) {
 			clusters = append(clusters, c)
 			total += clusterOverhead(c.Provider)
 		}

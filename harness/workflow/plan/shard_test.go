@@ -15,11 +15,11 @@ import (
 func TestShardsAreCountedFromOne(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]plan.Shard{
-		"1/1": {Number: 1, Of: 1}, "2/8": {Number: 2, Of: 8}, "8/8": {Number: 8, Of: 8},
+		"1/1": {Number: 1, Total: 1}, "2/8": {Number: 2, Total: 8}, "8/8": {Number: 8, Total: 8},
 		"0/8": {}, "9/8": {}, "": {}, "3": {}, "1/": {}, "/8": {}, "a/b": {}, "-1/8": {}, "1/8/2": {}, "1/0": {},
 	} {
 		got, err := plan.ParseShard(text)
-		if got != want || (err == nil) != (want.Of > 0) {
+		if got != want || (err == nil) != (want.Total > 0) {
 			t.Errorf("%q: %v, %v", text, got, err)
 		}
 	}
@@ -38,24 +38,24 @@ func drawCells(t *rapid.T) []plan.Cell {
 	return cells
 }
 
-func TestEachCellIsDealtOnce(t *testing.T) {
+func TestEachCellIsInOneShard(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		cells := drawCells(t)
 		n := rapid.IntRange(1, len(cells)).Draw(t, "shards")
-		dealt, err := plan.Deal(cells, n)
-		if err != nil || len(dealt) != n {
-			t.Fatalf("%d shards of %d, %v", len(dealt), n, err)
+		split, err := plan.SplitIntoShards(cells, n)
+		if err != nil || len(split) != n {
+			t.Fatalf("%d shards of %d, %v", len(split), n, err)
 		}
 		var names []string
 		var total, longest, cell time.Duration
-		for _, shard := range dealt {
+		for _, shard := range split {
 			if len(shard) == 0 {
 				t.Fatal("a shard has no cell")
 			}
-			longest, total = max(longest, plan.Lasts(shard)), total+plan.Lasts(shard)
+			longest, total = max(longest, plan.TotalDuration(shard)), total+plan.TotalDuration(shard)
 			for _, c := range shard {
-				names, cell = append(names, c.Name), max(cell, plan.Lasts([]plan.Cell{c}))
+				names, cell = append(names, c.Name), max(cell, plan.TotalDuration([]plan.Cell{c}))
 			}
 		}
 		slices.Sort(names)
@@ -73,7 +73,7 @@ func TestThereAreNoEmptyShards(t *testing.T) {
 	t.Parallel()
 	cells := []plan.Cell{{Name: "a", Repeat: 1}, {Name: "b", Repeat: 1}}
 	for _, n := range []int{-1, 0, 3} {
-		if _, err := plan.Deal(cells, n); err == nil {
+		if _, err := plan.SplitIntoShards(cells, n); err == nil {
 			t.Errorf("2 cells were dealt to %d shards", n)
 		}
 	}
@@ -88,12 +88,12 @@ func TestCellsThatShareAClusterStayTogether(t *testing.T) {
 			Versions: map[string]string{"kubernetes": []string{"v1.33.4", "v1.34.3"}[i%2]},
 		})
 	}
-	dealt, err := plan.Deal(cells, 2)
+	split, err := plan.SplitIntoShards(cells, 2)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, shard := range dealt {
-		if len(shard) != 3 || slices.ContainsFunc(shard, func(c plan.Cell) bool { return !shard[0].Serves(c) }) {
+	for _, shard := range split {
+		if len(shard) != 3 || slices.ContainsFunc(shard, func(c plan.Cell) bool { return !shard[0].CanShareClusterWith(c) }) {
 			t.Errorf("a shard has %v", shard)
 		}
 	}

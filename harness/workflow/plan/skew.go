@@ -12,7 +12,7 @@ import (
 
 // normalizeControllerManager removes the controller manager's version if it equals the Kubernetes
 // version. Otherwise it checks the version skew against the API server.
-func settleControllerManager(versions map[string]string) error {
+func normalizeControllerManager(versions map[string]string) error {
 	manager, ok := versions[scenario.ControllerManager]
 	if !ok {
 		return nil
@@ -35,7 +35,7 @@ func settleControllerManager(versions map[string]string) error {
 func checkSkew(server, manager string) error {
 	_, of := SplitVersion(server)
 	_, base := SplitVersion(manager)
-	allowed := minorsFor(of)
+	allowed := allowedMinors(of)
 	for _, minor := range allowed {
 		if semver.MajorMinor(base) == minor {
 			return nil
@@ -46,7 +46,7 @@ func checkSkew(server, manager string) error {
 }
 
 // allowedMinors returns the API server's minor version, followed by the previous one.
-func minorsFor(server string) []string {
+func allowedMinors(server string) []string {
 	own := semver.MajorMinor(server)
 	minor, err := strconv.Atoi(strings.TrimPrefix(own, semver.Major(server)+"."))
 	if err != nil || minor == 0 {

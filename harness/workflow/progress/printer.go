@@ -22,11 +22,11 @@ import (
 // the text may quote files. It keeps newlines, because the text may quote logs.
 func PrintError(w io.Writer, text string) { fmt.Fprintln(w, "reckon: "+escapeLines(text)) }
 
-// escapeLines applies report.Visible to each line of text.
+// escapeLines applies report.Sanitize to each line of text.
 func escapeLines(text string) string {
 	lines := strings.Split(text, "\n")
 	for i := range lines {
-		lines[i] = report.Visible(lines[i])
+		lines[i] = report.Sanitize(lines[i])
 	}
 	return strings.Join(lines, "\n")
 }
@@ -48,12 +48,12 @@ type Printer struct {
 }
 
 type buildMark struct {
-	phase toolchain.Phase
+	phase toolchain.BuildPhase
 	at    time.Time
 }
 
 // buildLogInterval is how often a build's progress is printed to a log.
-const every = 10 * time.Second
+const buildLogInterval = 10 * time.Second
 
 // NewPrinter returns a Printer that writes to out, or prints nothing if quiet is set.
 func NewPrinter(out io.Writer, clock clock.PassiveClock, quiet bool) *Printer {
@@ -126,7 +126,7 @@ func (s *Printer) RunStep(p engine.Progress) { s.Printf("%s: %s", p.Cell, p.Text
 
 // Update prints the progress of a build. Cache hits, which take milliseconds,
 // are not worth a line.
-func (s *Printer) Update(e toolchain.Event) {
+func (s *Printer) Update(e toolchain.BuildEvent) {
 	if s.quiet {
 		return
 	}
@@ -135,13 +135,13 @@ func (s *Printer) Update(e toolchain.Event) {
 	name := e.Component + " " + e.Version
 	mark, known := s.last[name]
 	switch {
-	case e.Phase == toolchain.PhaseTrusted:
+	case e.Phase == toolchain.PhaseTrustOnFirstUse:
 		s.print("build %s: trusted at first use: %s", name, e.Item)
 		return
 	case e.Phase == toolchain.PhaseRetry:
 		s.print("build %s: %s", name, e.Item)
 		return
-	case e.Phase == toolchain.PhasePassed:
+	case e.Phase == toolchain.PhaseFallback:
 		s.print("build %s: %s; trying the next source", name, e.Item)
 		return
 	case e.Phase == toolchain.PhaseReady:
@@ -152,7 +152,7 @@ func (s *Printer) Update(e toolchain.Event) {
 		return
 	}
 	now := s.clock.Now()
-	if !s.terminal && known && mark.phase == e.Phase && now.Sub(mark.at) < every {
+	if !s.terminal && known && mark.phase == e.Phase && now.Sub(mark.at) < buildLogInterval {
 		return
 	}
 	s.last[name] = buildMark{e.Phase, now}

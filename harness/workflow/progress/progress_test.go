@@ -21,37 +21,37 @@ import (
 var noon = time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 
 // newTestTracker returns a Tracker for a campaign whose runs are estimated at 10 s each.
-func watched(terminal bool, all, left, parallel int) (*Tracker, *clocktesting.FakeClock, *strings.Builder) {
+func newTestTracker(terminal bool, all, left, parallel int) (*Tracker, *clocktesting.FakeClock, *strings.Builder) {
 	out, clock := &strings.Builder{}, clocktesting.NewFakeClock(noon)
 	p := &Tracker{Printer: &Printer{out: out, terminal: terminal, clock: clock, start: noon, last: map[string]buildMark{}}}
-	runs := make([]campaign.Left, left)
+	runs := make([]campaign.PendingRun, left)
 	for i := range runs {
-		runs[i] = campaign.Left{Cell: tenSeconds, Repetition: i + 1}
+		runs[i] = campaign.PendingRun{Cell: tenSeconds, Repetition: i + 1}
 	}
-	p.Begin(all, runs, parallel, &campaign.Durations{})
+	p.Begin(all, runs, parallel, &campaign.DurationHistory{})
 	return p, clock, out
 }
 
 var tenSeconds = plan.Cell{Name: "scaling", Scenario: "scaling", ExpectedSec: 10}
 
-func ends(o judge.Outcome) *engine.Outcome {
-	return &engine.Outcome{Run: report.Run{Verdict: judge.Verdict{Outcome: o}}}
+func outcomeOf(o judge.Outcome) *engine.RunResult {
+	return &engine.RunResult{Run: report.RunData{Verdict: judge.Verdict{Outcome: o}}}
 }
 
 func TestALogHasALineForEachRun(t *testing.T) {
 	t.Parallel()
-	p, clock, out := watched(false, 8, 6, 2)
+	p, clock, out := newTestTracker(false, 8, 6, 2)
 	for i, c := range []struct {
 		took time.Duration
-		out  *engine.Outcome
+		out  *engine.RunResult
 		err  error
 	}{
-		{20 * time.Second, ends(judge.Pass), nil},
-		{40 * time.Second, ends(judge.Fail), nil},
-		{time.Second, ends(judge.Invalid), nil},
+		{20 * time.Second, outcomeOf(judge.Pass), nil},
+		{40 * time.Second, outcomeOf(judge.Fail), nil},
+		{time.Second, outcomeOf(judge.Invalid), nil},
 		{time.Second, nil, errors.New("no plan")},
-		{time.Second, ends(""), &engine.AbortError{Cause: context.Canceled}},
-		{20 * time.Second, ends(judge.Undecided), nil},
+		{time.Second, outcomeOf(""), &engine.AbortError{Cause: context.Canceled}},
+		{20 * time.Second, outcomeOf(judge.Undecided), nil},
 	} {
 		u := p.Start(tenSeconds)
 		p.Step(engine.Progress{Cell: "scaling", Text: "quiet"})
@@ -76,16 +76,16 @@ func TestALogHasALineForEachRun(t *testing.T) {
 	}
 }
 
-func TestATerminalHasOneLineThatStays(t *testing.T) {
+func TestTerminalKeepsOneStatusLine(t *testing.T) {
 	t.Parallel()
-	p, clock, out := watched(true, 6, 6, 1)
+	p, clock, out := newTestTracker(true, 6, 6, 1)
 	u := p.Start(tenSeconds)
 	p.Step(engine.Progress{Cell: "scaling", Text: "quiet"})
 	clock.Step(20 * time.Second)
-	p.End(u, 1, ends(judge.Pass), nil)
+	p.End(u, 1, outcomeOf(judge.Pass), nil)
 	u = p.Start(tenSeconds)
 	clock.Step(20 * time.Second)
-	p.End(u, 2, ends(judge.Fail), nil)
+	p.End(u, 2, outcomeOf(judge.Fail), nil)
 	p.Pin("")
 	screen := screenOf(out.String())
 	want := []string{"  40.0s  2 of 6  NOT AS PREDICTED  scaling, run 2, in 20s; about 1m20s left, done about 12:02", ""}
@@ -103,9 +103,9 @@ func TestATerminalHasOneLineThatStays(t *testing.T) {
 	}
 }
 
-func TestAFewRunsHaveTheirStepsToldOnATerminalToo(t *testing.T) {
+func TestSmallCampaignShowsStepsOnTerminal(t *testing.T) {
 	t.Parallel()
-	p, _, out := watched(true, report.Few, report.Few, 1)
+	p, _, out := newTestTracker(true, report.MaxDetailedRuns, report.MaxDetailedRuns, 1)
 	p.Start(tenSeconds)
 	p.Step(engine.Progress{Cell: "scaling", Text: "quiet"})
 	screen := screenOf(out.String())
@@ -114,25 +114,25 @@ func TestAFewRunsHaveTheirStepsToldOnATerminalToo(t *testing.T) {
 	}
 }
 
-func TestOneRunIsNoCampaignToWatch(t *testing.T) {
+func TestSingleRunPrintsNoProgress(t *testing.T) {
 	t.Parallel()
 	for _, terminal := range []bool{true, false} {
-		p, _, out := watched(terminal, 1, 1, 1)
-		p.End(p.Start(tenSeconds), 1, ends(judge.Pass), nil)
+		p, _, out := newTestTracker(terminal, 1, 1, 1)
+		p.End(p.Start(tenSeconds), 1, outcomeOf(judge.Pass), nil)
 		if out.Len() > 0 {
 			t.Errorf("terminal %v: %q", terminal, out.String())
 		}
 	}
 }
 
-func TestQuietIsQuiet(t *testing.T) {
+func TestQuietPrintsNothing(t *testing.T) {
 	t.Parallel()
 	for _, terminal := range []bool{true, false} {
-		p, _, out := watched(terminal, 9, 9, 1)
+		p, _, out := newTestTracker(terminal, 9, 9, 1)
 		p.quiet = true
 		p.Step(engine.Progress{Cell: "scaling", Text: "quiet"})
-		p.End(p.Start(tenSeconds), 1, ends(judge.Fail), nil)
-		p.Update(toolchain.Event{Component: "etcd", Phase: toolchain.PhaseReady})
+		p.End(p.Start(tenSeconds), 1, outcomeOf(judge.Fail), nil)
+		p.Update(toolchain.BuildEvent{Component: "etcd", Phase: toolchain.PhaseReady})
 		if out.Len() > 0 {
 			t.Errorf("terminal %v: %q", terminal, out.String())
 		}
@@ -151,7 +151,7 @@ func screenOf(written string) []string {
 	return lines
 }
 
-func TestALineIsCutToTheTerminal(t *testing.T) {
+func TestTruncate(t *testing.T) {
 	t.Parallel()
 	for width, want := range map[int]string{80: "0 → 100", 8: "0 → 100", 7: "0 → 1…", 1: "…"} {
 		if got := Truncate("0 → 100", width); got != want {
@@ -160,7 +160,7 @@ func TestALineIsCutToTheTerminal(t *testing.T) {
 	}
 }
 
-func TestDurationsAreSaidRoughly(t *testing.T) {
+func TestFormatDuration(t *testing.T) {
 	t.Parallel()
 	for d, want := range map[time.Duration]string{
 		0:                               "0s",
@@ -171,7 +171,7 @@ func TestDurationsAreSaidRoughly(t *testing.T) {
 		12*time.Minute + 40*time.Second: "13m",
 		2*time.Hour + 20*time.Second:    "2h0m",
 	} {
-		if got := RoundDuration(d); got != want {
+		if got := FormatDuration(d); got != want {
 			t.Errorf("%s: %s, want %s", d, got, want)
 		}
 	}

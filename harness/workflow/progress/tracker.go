@@ -24,10 +24,10 @@ type Tracker struct {
 	all int
 
 	mu        sync.Mutex
-	durations *campaign.Durations
+	durations *campaign.DurationHistory
 	done      int
 	waiting   []plan.Cell // one entry for each run that has not started
-	under     []*ActiveRun
+	active    []*ActiveRun
 }
 
 // An ActiveRun is a run that has started and not yet ended.
@@ -41,7 +41,7 @@ func NewTracker(p *Printer, verbose bool) *Tracker { return &Tracker{Printer: p,
 
 // Begin starts tracking a campaign of all runs, of which those in left remain. The durations of
 // earlier runs are used for the estimate.
-func (p *Tracker) Begin(all int, left []campaign.Left, parallel int, earlier *campaign.Durations) {
+func (p *Tracker) Begin(all int, left []campaign.PendingRun, parallel int, earlier *campaign.DurationHistory) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.all, p.done, p.parallel, p.durations = all, all-len(left), parallel, earlier
@@ -68,40 +68,40 @@ func (p *Tracker) Start(c plan.Cell) *ActiveRun {
 		}
 	}
 	u := &ActiveRun{c, p.clock.Now()}
-	p.under = append(p.under, u)
-	p.show("")
+	p.active = append(p.active, u)
+	p.updateStatusLine("")
 	return u
 }
 
 // End records that a run has ended, with or without a verdict.
-func (p *Tracker) End(u *ActiveRun, repetition int, out *engine.Outcome, err error) {
+func (p *Tracker) End(u *ActiveRun, repetition int, out *engine.RunResult, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	took := p.clock.Since(u.since)
-	for i := range p.under {
-		if p.under[i] == u {
-			p.under = append(p.under[:i:i], p.under[i+1:]...)
+	for i := range p.active {
+		if p.active[i] == u {
+			p.active = append(p.active[:i:i], p.active[i+1:]...)
 			break
 		}
 	}
-	word := p.note(u.cell, took, out, err)
+	word := p.countRun(u.cell, took, out, err)
 	eta := ""
 	if word != interrupted {
 		eta = p.eta("; ")
 	}
-	if p.all > 1 && (!p.terminal || p.detailed() || !passed(out)) {
-		p.Printf("%d of %d  %s  %s, run %d, in %s%s", p.done, p.all, word, u.cell.Name, repetition, RoundDuration(took), eta)
+	if p.all > 1 && (!p.terminal || p.showsSteps() || !passed(out)) {
+		p.Printf("%d of %d  %s  %s, run %d, in %s%s", p.done, p.all, word, u.cell.Name, repetition, FormatDuration(took), eta)
 	}
-	p.show("")
+	p.updateStatusLine("")
 }
 
 const interrupted = "INTERRUPTED"
 
-func passed(out *engine.Outcome) bool { return out != nil && out.Run.Verdict.Outcome == judge.Pass }
+func passed(out *engine.RunResult) bool { return out != nil && out.Run.Verdict.Outcome == judge.Pass }
 
 // countRun counts a finished run and returns the label for its outcome. An interrupted run is not
 // counted.
-func (p *Tracker) note(c plan.Cell, took time.Duration, out *engine.Outcome, err error) string {
+func (p *Tracker) countRun(c plan.Cell, took time.Duration, out *engine.RunResult, err error) string {
 	if _, aborted := errors.AsType[*engine.AbortError](err); aborted {
 		return interrupted
 	}
@@ -109,62 +109,62 @@ func (p *Tracker) note(c plan.Cell, took time.Duration, out *engine.Outcome, err
 	if out == nil || out.Run.Verdict.Outcome == "" {
 		return "NO VERDICT"
 	}
-	if campaign.Counts(out.Run.Verdict.Outcome) {
+	if campaign.IsFinal(out.Run.Verdict.Outcome) {
 		p.durations.Add(c, took)
 	}
-	return report.AnswersOf(out.Run.Verdict).String()
+	return report.Summarize(out.Run.Verdict).String()
 }
 
 // showsSteps reports whether a terminal shows every step too, as it does for small campaigns.
-func (p *Tracker) detailed() bool { return p.all <= report.Few || p.verbose }
+func (p *Tracker) showsSteps() bool { return p.all <= report.MaxDetailedRuns || p.verbose }
 
 // Step reports a step of a run.
 func (p *Tracker) Step(e engine.Progress) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.terminal || p.detailed() {
+	if !p.terminal || p.showsSteps() {
 		p.RunStep(e)
 		return
 	}
-	p.show(fmt.Sprintf(" · %s: %s", e.Cell, e.Text))
+	p.updateStatusLine(fmt.Sprintf(" · %s: %s", e.Cell, e.Text))
 }
 
 // updateStatusLine redraws the last line of a terminal.
-func (p *Tracker) show(detail string) {
+func (p *Tracker) updateStatusLine(detail string) {
 	if p.all > 1 {
-		p.Pin(fmt.Sprintf("%d of %d runs done, %d under way%s%s", p.done, p.all, len(p.under), p.eta("; "), detail))
+		p.Pin(fmt.Sprintf("%d of %d runs done, %d under way%s%s", p.done, p.all, len(p.active), p.eta("; "), detail))
 	}
 }
 
 // eta returns lead followed by the remaining time and the estimated end, or "" if no runs remain.
 func (p *Tracker) eta(lead string) string {
 	now := p.clock.Now()
-	var left []campaign.Remaining
+	var left []campaign.UnfinishedRun
 	for _, c := range p.waiting {
-		left = append(left, campaign.Remaining{Cell: c})
+		left = append(left, campaign.UnfinishedRun{Cell: c})
 	}
-	for _, u := range p.under {
-		left = append(left, campaign.Remaining{Cell: u.cell, Since: now.Sub(u.since)})
+	for _, u := range p.active {
+		left = append(left, campaign.UnfinishedRun{Cell: u.cell, Elapsed: now.Sub(u.since)})
 	}
 	if len(left) == 0 {
 		return ""
 	}
-	span := p.durations.Left(left, p.parallel)
-	return lead + spanWords(span) + " left, done about " + now.Add(span.Median).Format("15:04")
+	span := p.durations.EstimateRemaining(left, p.parallel)
+	return lead + formatSpan(span) + " left, done about " + now.Add(span.Median).Format("15:04")
 }
 
 // formatSpan returns a range such as "3m10s to 4m50s", or "about 4m" if both ends round equally.
-func spanWords(s campaign.Span) string {
-	low, high := RoundDuration(s.Low), RoundDuration(s.High)
+func formatSpan(s campaign.DurationEstimate) string {
+	low, high := FormatDuration(s.Low), FormatDuration(s.High)
 	if low == high {
-		return "about " + RoundDuration(s.Median)
+		return "about " + FormatDuration(s.Median)
 	}
 	return low + " to " + high
 }
 
 // FormatDuration formats an estimate without false precision. It rounds to seconds below a minute,
 // to ten seconds below ten minutes, and to minutes above that.
-func RoundDuration(d time.Duration) string {
+func FormatDuration(d time.Duration) string {
 	grain := time.Minute
 	switch {
 	case d < time.Minute:

@@ -22,9 +22,9 @@ type Confirmation struct {
 	// Outcome is the run's outcome. Pass means that the controller behaved as predicted.
 	Outcome judge.Outcome `json:"outcome"`
 	// BrokenClaims are the predictions that the controller did not meet.
-	Against []string `json:"against,omitempty"`
-	Why     []string `json:"why,omitempty"`
-	Report  string   `json:"report,omitempty"`
+	BrokenClaims []string `json:"against,omitempty"`
+	Reasons      []string `json:"why,omitempty"`
+	Report       string   `json:"report,omitempty"`
 }
 
 func (p Confirmation) String() string {
@@ -32,9 +32,9 @@ func (p Confirmation) String() string {
 	switch p.Outcome {
 	case judge.Pass:
 	case judge.Fail:
-		text = p.Version + ": THE MODEL IS WRONG, " + strings.Join(p.Against, "; ")
+		text = p.Version + ": THE MODEL IS WRONG, " + strings.Join(p.BrokenClaims, "; ")
 	default:
-		text = fmt.Sprintf("%s: %s, %s", p.Version, p.Outcome, strings.Join(p.Why, "; "))
+		text = fmt.Sprintf("%s: %s, %s", p.Version, p.Outcome, strings.Join(p.Reasons, "; "))
 	}
 	if p.Report != "" {
 		text += " (" + p.Report + ")"
@@ -56,11 +56,11 @@ func (s *Search) Confirm(ctx context.Context, runPlan executor.RunPlanFunc, out 
 	}
 	for _, r := range results {
 		i := slices.IndexFunc(p.Cells, func(c plan.Cell) bool { return c.Name == r.Cell.Name }) / len(s.versions)
-		run := s.playedBy(r)
+		run := s.confirmationFor(r)
 		if run.Outcome != judge.Pass && run.Outcome != judge.Fail {
 			codes = append(codes, exit.ForOutcome(run.Outcome))
 		}
-		out.Faults[i].Played = append(out.Faults[i].Played, run)
+		out.Faults[i].Confirmations = append(out.Faults[i].Confirmations, run)
 	}
 	return codes, nil
 }
@@ -68,10 +68,10 @@ func (s *Search) Confirm(ctx context.Context, runPlan executor.RunPlanFunc, out 
 // Plan returns a plan with one cell for each fault and version, ordered by fault.
 func (s *Search) Plan(all []Fault) (*plan.Plan, error) {
 	out, of := &plan.Plan{Drill: "found", Parallel: 1}, s.scenario
-	around := s.cell.ExpectedSec - of.Expected(s.params).Seconds()
+	around := s.cell.ExpectedSec - of.ExpectedDuration(s.params).Seconds()
 	for i, w := range all {
 		script, _ := json.Marshal(w.Script) // marshaling strings cannot fail
-		params, err := scenario.With(s.params, "script", script)
+		params, err := scenario.WithParam(s.params, "script", script)
 		if err != nil {
 			return nil, err
 		}
@@ -81,29 +81,29 @@ func (s *Search) Plan(all []Fault) (*plan.Plan, error) {
 		}
 		for _, version := range s.versions {
 			cell := s.cell
-			cell.Name = fmt.Sprintf("%s[%s,%s=%s]", of.Name(), labelOf(i, w), s.component, version)
+			cell.Name = fmt.Sprintf("%s[%s,%s=%s]", of.Name(), cellLabel(i, w), s.component, version)
 			cell.Params, cell.Versions = raw, maps.Clone(cell.Versions)
 			cell.Versions[s.component] = version
-			cell.ExpectedSec = around + of.Expected(params).Seconds()
+			cell.ExpectedSec = around + of.ExpectedDuration(params).Seconds()
 			out.Cells = append(out.Cells, cell)
 		}
 	}
 	return out, nil
 }
 
-func (s *Search) playedBy(r suite.Result) Confirmation {
+func (s *Search) confirmationFor(r suite.Result) Confirmation {
 	out := Confirmation{Version: r.Cell.Versions[s.component], Outcome: judge.Invalid}
 	if r.Err != nil {
-		out.Why = []string{r.Err.Error()}
+		out.Reasons = []string{r.Err.Error()}
 	}
 	if r.Outcome == nil || r.Outcome.Run.Verdict.Outcome == "" {
 		return out
 	}
 	v := r.Outcome.Run.Verdict
-	out.Outcome, out.Why, out.Report = v.Outcome, v.Reasons, executor.ReportLine(r.Outcome.Dir)
+	out.Outcome, out.Reasons, out.Report = v.Outcome, v.Reasons, executor.ReportLine(r.Outcome.Dir)
 	for _, c := range v.Claims {
 		if c.Status == judge.Broken {
-			out.Against = append(out.Against, fmt.Sprintf("%s: predicted %s, observed %s", c.ID, c.Predicted, c.Observed))
+			out.BrokenClaims = append(out.BrokenClaims, fmt.Sprintf("%s: predicted %s, observed %s", c.ID, c.Predicted, c.Observed))
 		}
 	}
 	return out

@@ -35,7 +35,7 @@ func (f *Options) CheckDrillFile() error {
 		return nil
 	}
 	if info.Mode().IsRegular() {
-		if text, err := bounded.ReadFile(f.DrillFile, 16*bounded.MiB); err == nil && (len(text) == 0 || bytes.Contains(text, []byte(foundSummary))) {
+		if text, err := bounded.ReadFile(f.DrillFile, 16*bounded.MiB); err == nil && (len(text) == 0 || bytes.Contains(text, []byte(drillSummary))) {
 			return nil
 		}
 	}
@@ -43,7 +43,7 @@ func (f *Options) CheckDrillFile() error {
 }
 
 // drillSummary marks the drill files that a search wrote and may overwrite.
-const foundSummary = "what reckon search found"
+const drillSummary = "what reckon search found"
 
 // WriteDrill saves the faults' scripts to DrillFile, if it is set. Without faults it removes the
 // file of an earlier search.
@@ -57,7 +57,7 @@ func (s *Search) WriteDrill(all []Fault) error {
 		}
 		return nil
 	}
-	text, err := s.drill(all, filepath.Dir(s.DrillFile))
+	text, err := s.marshalDrill(all, filepath.Dir(s.DrillFile))
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (s *Search) WriteDrill(all []Fault) error {
 
 // marshalDrill returns the YAML of a drill that runs the faults' scripts. Its paths are relative to
 // dir.
-func (s *Search) drill(all []Fault, dir string) ([]byte, error) {
+func (s *Search) marshalDrill(all []Fault, dir string) ([]byte, error) {
 	type spec struct {
 		Scenarios []drills.Scenario `json:"scenarios"`
 	}
@@ -75,9 +75,9 @@ func (s *Search) drill(all []Fault, dir string) ([]byte, error) {
 		Kind       string          `json:"kind"`
 		Metadata   drills.Metadata `json:"metadata"`
 		Spec       spec            `json:"spec"`
-	}{drills.APIVersion, drills.Kind, drills.Metadata{Name: "found", Summary: foundSummary}, spec{[]drills.Scenario{}}}
+	}{drills.APIVersion, drills.Kind, drills.Metadata{Name: "found", Summary: drillSummary}, spec{[]drills.Scenario{}}}
 	for i, w := range all {
-		params, err := s.parameters(w.Script, dir)
+		params, err := s.drillParams(w.Script, dir)
 		if err != nil {
 			return nil, err
 		}
@@ -86,7 +86,7 @@ func (s *Search) drill(all []Fault, dir string) ([]byte, error) {
 			versions = append(versions, version)
 		}
 		file.Spec.Scenarios = append(file.Spec.Scenarios, drills.Scenario{
-			Name: s.scenario.Name(), Label: labelOf(i, w), Params: params,
+			Name: s.scenario.Name(), Label: cellLabel(i, w), Params: params,
 			Matrix: map[string][]any{s.component: versions},
 		})
 	}
@@ -98,10 +98,12 @@ func (s *Search) drill(all []Fault, dir string) ([]byte, error) {
 }
 
 // cellLabel returns a unique label for the cell of fault i.
-func labelOf(i int, w Fault) string { return fmt.Sprintf("%d %s", i+1, strings.Join(w.What, " ")) }
+func cellLabel(i int, w Fault) string {
+	return fmt.Sprintf("%d %s", i+1, strings.Join(w.Problems, " "))
+}
 
 // drillParams returns the scenario parameters for one script of a drill file in dir.
-func (s *Search) parameters(script []string, dir string) (map[string]any, error) {
+func (s *Search) drillParams(script []string, dir string) (map[string]any, error) {
 	raw, err := json.Marshal(s.params)
 	if err != nil {
 		return nil, err
@@ -112,7 +114,7 @@ func (s *Search) parameters(script []string, dir string) (map[string]any, error)
 	}
 	out := map[string]any{"script": script}
 	if file, _ := all[s.scenario.Name()].(string); file != "" {
-		if file, err = from(dir, file); err != nil {
+		if file, err = relativeTo(dir, file); err != nil {
 			return nil, err
 		}
 		out[s.scenario.Name()] = file
@@ -125,7 +127,7 @@ func (s *Search) parameters(script []string, dir string) (map[string]any, error)
 }
 
 // relativeTo returns the path of file relative to dir. An absolute path is returned unchanged.
-func from(dir, file string) (string, error) {
+func relativeTo(dir, file string) (string, error) {
 	if filepath.IsAbs(file) {
 		return file, nil
 	}

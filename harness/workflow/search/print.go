@@ -9,8 +9,8 @@ import (
 )
 
 // Print writes the result as text.
-func (s *Search) Print(page *report.Page, out Result) error {
-	page.Text("", s.about())
+func (s *Search) Print(page *report.Printer, out Result) error {
+	page.Text("", s.heading())
 	for _, note := range out.Notes {
 		page.Text("note: ", note)
 	}
@@ -19,35 +19,35 @@ func (s *Search) Print(page *report.Page, out Result) error {
 		s.printFault(page, i+1, w)
 	}
 	page.Text("", "")
-	page.Text("", out.ending())
+	page.Text("", out.summary())
 	return page.Err()
 }
 
 // heading names the workload, parameters and versions that were searched.
-func (s *Search) about() string {
+func (s *Search) heading() string {
 	what := strings.Join(append([]string{cmp.Or(s.name(s), "defaults")}, s.Set...), ", ")
 	return fmt.Sprintf("%s: %s %s", what, s.title, strings.Join(s.versions, " to "))
 }
 
-func (s *Search) printFault(page *report.Page, n int, w Fault) {
-	page.Text(fmt.Sprintf("%d  ", n), fmt.Sprintf("%s after %s: %s", strings.ToUpper(strings.Join(w.What, ", ")), counted(w.moves, "move"), strings.Join(w.Script, ", ")))
-	for _, text := range w.Says {
+func (s *Search) printFault(page *report.Printer, n int, w Fault) {
+	page.Text(fmt.Sprintf("%d  ", n), fmt.Sprintf("%s after %s: %s", strings.ToUpper(strings.Join(w.Problems, ", ")), pluralize(w.moves, "move"), strings.Join(w.Script, ", ")))
+	for _, text := range w.Descriptions {
 		page.Text("   ", text)
 	}
 	for _, text := range w.Basis {
 		page.Text("   decided by ", text)
 	}
-	page.Text("   ", w.lines())
-	if len(w.Safe) > 0 {
-		page.Text("   not with ", strings.Join(w.Safe, ", or "))
+	page.Text("   ", w.describeReleases())
+	if len(w.Workarounds) > 0 {
+		page.Text("   not with ", strings.Join(w.Workarounds, ", or "))
 	}
-	for _, run := range w.Played {
+	for _, run := range w.Confirmations {
 		page.Text("   played on ", run.String())
 	}
-	page.Text("   ", s.command(w.Script))
+	page.Text("   ", s.reproduceCommand(w.Script))
 }
 
-func counted(n int, noun string) string {
+func pluralize(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun
 	}
@@ -55,12 +55,12 @@ func counted(n int, noun string) string {
 }
 
 // describeReleases lists the releases that have the fault.
-func (w Fault) lines() string {
-	if w.Not == "" {
-		first, _, _ := strings.Cut(w.On[0], "-")
-		return "on every release that the model knows, v" + first + " to v" + w.On[len(w.On)-1]
+func (w Fault) describeReleases() string {
+	if w.Unaffected == "" {
+		first, _, _ := strings.Cut(w.Affected[0], "-")
+		return "on every release that the model knows, v" + first + " to v" + w.Affected[len(w.Affected)-1]
 	}
-	out := fmt.Sprintf("on v%s; not on v%s", strings.Join(w.On, ", v"), w.Not)
+	out := fmt.Sprintf("on v%s; not on v%s", strings.Join(w.Affected, ", v"), w.Unaffected)
 	if len(w.Because) > 0 {
 		out += ", because of " + strings.Join(w.Because, "; ")
 	}
@@ -68,7 +68,7 @@ func (w Fault) lines() string {
 }
 
 // reproduceCommand returns the command that runs a script on the real controller.
-func (s *Search) command(script []string) string {
+func (s *Search) reproduceCommand(script []string) string {
 	words := []string{"reckon run scenario:" + s.scenario.Name()}
 	if s.manifest() != "" {
 		words = append(words, "--"+s.scenario.Name(), ShellQuote(s.manifest()))
@@ -89,30 +89,30 @@ func ShellQuote(word string) string {
 }
 
 // summary describes how deep the search went and which problems it did not find.
-func (f Result) ending() string {
+func (f Result) summary() string {
 	var out []string
-	if f.More > 0 {
-		out = append(out, fmt.Sprintf("Found: %d more, of as many moves or more (--most 0).", f.More))
+	if f.Omitted > 0 {
+		out = append(out, fmt.Sprintf("Found: %d more, of as many moves or more (--most 0).", f.Omitted))
 	}
-	all := "all scripts of up to " + counted(f.Moves, "move")
+	all := "all scripts of up to " + pluralize(f.Moves, "move")
 	if f.Complete {
 		all = "all scripts, however long"
 	}
-	if len(f.Unread) > 0 {
-		out = append(out, fmt.Sprintf("The model has not read %s, and answers for the nearest release that it has.", strings.Join(f.Unread, " and ")))
+	if len(f.Unmodeled) > 0 {
+		out = append(out, fmt.Sprintf("The model has not read %s, and answers for the nearest release that it has.", strings.Join(f.Unmodeled, " and ")))
 	}
-	if f.Crowded {
+	if f.HitMemoryLimit {
 		out = append(out, "More moves would take too much memory.")
 	}
 	if f.Interrupted {
 		out = append(out, "Interrupted.")
 	}
-	if len(f.None) > 0 && f.Moves > 0 {
+	if len(f.NotFound) > 0 && f.Moves > 0 {
 		none := "None"
 		if len(f.Versions) > 1 {
 			none = "None that is new in " + f.Versions[1]
 		}
-		out = append(out, fmt.Sprintf("%s: %s.", none, strings.Join(f.None, ", ")))
+		out = append(out, fmt.Sprintf("%s: %s.", none, strings.Join(f.NotFound, ", ")))
 	}
 	return strings.Join(append(out, fmt.Sprintf("Played on the model: %s, which lead to %d states.", all, f.States)), " ")
 }

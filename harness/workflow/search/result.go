@@ -16,7 +16,7 @@ type Result struct {
 	Versions []string `json:"versions"`
 	// Unmodeled are the versions that the model does not cover. It uses the nearest release
 	// instead.
-	Unread []string `json:"unread,omitempty"`
+	Unmodeled []string `json:"unread,omitempty"`
 	// Notes list assumptions about the manifest and the versions.
 	Notes []string `json:"notes,omitempty"`
 	// Moves is the length up to which all scripts were simulated, and States is the number of
@@ -26,60 +26,60 @@ type Result struct {
 	Complete    bool `json:"complete"`
 	Interrupted bool `json:"interrupted,omitempty"`
 	// HitMemoryLimit is set if the search stopped before MaxMoves to save memory.
-	Crowded bool    `json:"crowded,omitempty"`
-	Faults  []Fault `json:"faults"`
+	HitMemoryLimit bool    `json:"crowded,omitempty"`
+	Faults         []Fault `json:"faults"`
 	// Omitted is the number of further faults. None has fewer moves than those in Faults.
-	More int `json:"more"`
+	Omitted int `json:"more"`
 	// NotFound lists the problems that no script caused.
-	None     []string `json:"none"`
+	NotFound []string `json:"none"`
 	ExitCode int      `json:"exitCode"`
 }
 
 // A Fault is a script that causes one or more problems.
 type Fault struct {
-	What   []string `json:"what"`
-	Says   []string `json:"says"`
-	Basis  []string `json:"basis"`
-	Script []string `json:"script"`
+	Problems     []string `json:"what"`
+	Descriptions []string `json:"says"`
+	Basis        []string `json:"basis"`
+	Script       []string `json:"script"`
 	// Affected lists the release ranges that have the fault. Unaffected is the nearest range
 	// without it, and Because lists the upstream source lines that explain the difference.
-	On      []string `json:"on"`
-	Not     string   `json:"not,omitempty"`
-	Because []string `json:"because,omitempty"`
+	Affected   []string `json:"on"`
+	Unaffected string   `json:"not,omitempty"`
+	Because    []string `json:"because,omitempty"`
 	// Workarounds are settings, as NAME=VALUE, each of which avoids the fault on its own.
-	Safe []string `json:"safe,omitempty"`
+	Workarounds []string `json:"safe,omitempty"`
 	// Confirmations are the results on the real controller, one for each version.
-	Played []Confirmation `json:"played,omitempty"`
+	Confirmations []Confirmation `json:"played,omitempty"`
 
 	// moves counts the script's moves, excluding waits. occursWith reports whether the fault also
 	// occurs with other parameters.
-	moves int
-	with  func(params any) bool
+	moves      int
+	occursWith func(params any) bool
 }
 
 // Run searches the model and returns up to MaxFaults faults, shortest first.
 func (s *Search) Run(ctx context.Context) Result {
-	out := s.quarry.find(ctx, s)
-	out.Versions, out.None = s.versions, slices.Sorted(maps.Keys(s.limits))
-	out.Crowded = out.Moves < s.MaxMoves && !out.Complete && ctx.Err() == nil
-	out.Unread = slices.DeleteFunc(slices.Clone(s.versions), s.read)
+	out := s.target.find(ctx, s)
+	out.Versions, out.NotFound = s.versions, slices.Sorted(maps.Keys(s.limits))
+	out.HitMemoryLimit = out.Moves < s.MaxMoves && !out.Complete && ctx.Err() == nil
+	out.Unmodeled = slices.DeleteFunc(slices.Clone(s.versions), s.isModeled)
 	for _, version := range s.versions {
 		if note := scenario.UnconfirmedNote(s.component, scenario.ModelVersion(version)); note != "" {
-			out.Notes = add(out.Notes, note)
+			out.Notes = appendUnique(out.Notes, note)
 		}
 	}
 	if len(s.versions) > 1 {
-		out.None = append(out.None, rolloutsearch.Otherwise)
+		out.NotFound = append(out.NotFound, rolloutsearch.ViolationDiverges)
 	}
-	out.None = slices.DeleteFunc(out.None, func(what string) bool {
-		return slices.ContainsFunc(out.Faults, func(w Fault) bool { return slices.Contains(w.What, what) })
+	out.NotFound = slices.DeleteFunc(out.NotFound, func(what string) bool {
+		return slices.ContainsFunc(out.Faults, func(w Fault) bool { return slices.Contains(w.Problems, what) })
 	})
 	if s.MaxFaults > 0 && len(out.Faults) > s.MaxFaults {
-		out.Faults, out.More = out.Faults[:s.MaxFaults], len(out.Faults)-s.MaxFaults
+		out.Faults, out.Omitted = out.Faults[:s.MaxFaults], len(out.Faults)-s.MaxFaults
 	}
 	for i, w := range out.Faults {
-		if w.with != nil {
-			out.Faults[i].Safe = s.safe(w)
+		if w.occursWith != nil {
+			out.Faults[i].Workarounds = s.findWorkarounds(w)
 		}
 	}
 	return out
@@ -87,21 +87,21 @@ func (s *Search) Run(ctx context.Context) Result {
 
 // findWorkarounds returns, for each parameter, one plausible value that avoids the fault. It skips
 // replicas, steps and partition, because the script may not fit a workload with other values.
-func (s *Search) safe(w Fault) []string {
+func (s *Search) findWorkarounds(w Fault) []string {
 	var out []string
-	said := ""
+	lastName := ""
 	versions := map[string]string{s.component: scenario.ModelVersion(s.latest())}
 	for _, v := range scenario.Variants(s.scenario.Defaults(), s.params) {
-		if v.Name != said && !slices.Contains([]string{"replicas", "steps", "partition"}, v.Name) && v.Accepted(s.scenario, versions) && !w.with(v.Params) {
-			said = v.Name
-			out = append(out, v.Name+"="+v.Then)
+		if v.Name != lastName && !slices.Contains([]string{"replicas", "steps", "partition"}, v.Name) && v.IsValid(s.scenario, versions) && !w.occursWith(v.Params) {
+			lastName = v.Name
+			out = append(out, v.Name+"="+v.NewValue)
 		}
 	}
 	return out
 }
 
 // appendUnique appends the strings that all does not contain yet.
-func add(all []string, more ...string) []string {
+func appendUnique(all []string, more ...string) []string {
 	for _, text := range more {
 		if !slices.Contains(all, text) {
 			all = append(all, text)
@@ -110,7 +110,7 @@ func add(all []string, more ...string) []string {
 	return all
 }
 
-func texts(basis ...rollouts.Basis) []string {
+func formatBasis(basis ...rollouts.Basis) []string {
 	var out []string
 	for _, b := range basis {
 		out = append(out, fmt.Sprintf("%s: %s", b, b.Note))

@@ -35,15 +35,15 @@ type Options struct {
 }
 
 // RolloutGuards returns the names that Options.Guards accepts for a Rollout.
-func RolloutGuards() []string { return rolloutQuarry().names() }
+func RolloutGuards() []string { return rolloutTarget().names() }
 
 // WorkloadGuards returns the names that Options.Guards accepts for a Deployment or a StatefulSet.
-func WorkloadGuards() []string { return workloadQuarry(nil).names() }
+func WorkloadGuards() []string { return workloadTarget(nil).names() }
 
 // limits returns the limit of each problem to look for.
-func (f *Options) limits(q quarry) (map[string]float64, error) {
+func (f *Options) limits(q target) (map[string]float64, error) {
 	if len(f.Guards) == 0 {
-		return q.usual, nil
+		return q.defaults, nil
 	}
 	out := map[string]float64{}
 	for _, guard := range f.Guards {
@@ -54,8 +54,8 @@ func (f *Options) limits(q quarry) (map[string]float64, error) {
 		}
 		if given {
 			var err error
-			if limit, err = strconv.ParseFloat(text, 64); err != nil || !(limit >= 0) || slices.Contains([]string{rolloutsearch.Stuck, rolloutsearch.Opposite, workload.Gap}, name) {
-				return nil, fmt.Errorf("--guard %s: %q is no limit of %s, expected such as %s=2", guard, text, name, q.limited)
+			if limit, err = strconv.ParseFloat(text, 64); err != nil || !(limit >= 0) || slices.Contains([]string{rolloutsearch.ViolationStuck, rolloutsearch.ViolationOpposite, workload.OutageGuard}, name) {
+				return nil, fmt.Errorf("--guard %s: %q is no limit of %s, expected such as %s=2", guard, text, name, q.exampleGuard)
 			}
 		}
 		out[name] = limit
@@ -66,7 +66,7 @@ func (f *Options) limits(q quarry) (map[string]float64, error) {
 // A Search looks for faults of one workload on one or two controller versions.
 type Search struct {
 	*Options
-	quarry
+	target
 	cell plan.Cell
 	// params are the scenario's parameters. The search varies only their script.
 	params any
@@ -81,13 +81,13 @@ func (f *Options) manifest() string { return cmp.Or(f.Rollout, f.Deployment, f.S
 
 // New loads the workload and its parameters in the same way as a run of the scenario.
 func New(ctx context.Context, f *Options) (*Search, error) {
-	q := quarryOf(f.Overrides)
+	q := targetFor(f.Overrides)
 	limits, err := f.limits(q)
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
 	o := f.Overrides
-	o.Set = append(slices.Clone(o.Set), "script=["+rollout.Update+"]")
+	o.Set = append(slices.Clone(o.Set), "script=["+rollout.MoveUpdate+"]")
 	versions := []string{f.From, f.To}
 	if f.From != "" {
 		o.Versions = []string{q.component + "=" + f.To}
@@ -100,5 +100,5 @@ func New(ctx context.Context, f *Options) (*Search, error) {
 		versions = []string{p.Cells[0].Versions[q.component]}
 	}
 	_, params, err := p.Cells[0].Load()
-	return &Search{Options: f, quarry: q, cell: p.Cells[0], params: params, limits: limits, versions: versions}, exit.UsageError(err)
+	return &Search{Options: f, target: q, cell: p.Cells[0], params: params, limits: limits, versions: versions}, exit.UsageError(err)
 }

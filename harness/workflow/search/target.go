@@ -19,49 +19,49 @@ import (
 )
 
 // A target is a kind of workload that can be searched.
-type quarry struct {
+type target struct {
 	// scenario runs scripts on this kind. Its name is also the name of the flag for the manifest.
 	scenario         scenario.Scenario
 	component, title string
 	// all maps every problem that can be searched for to its limit, and defaults those that are
 	// searched for without --guard. exampleGuard is one with an adjustable limit, for error
 	// messages.
-	all, usual map[string]float64
-	limited    string
+	all, defaults map[string]float64
+	exampleGuard  string
 	// name returns the name of the user's workload, or "" if there is none.
 	name func(*Search) string
 	// isModeled reports whether the model covers a release.
-	read func(version string) bool
-	find func(context.Context, *Search) Result
+	isModeled func(version string) bool
+	find      func(context.Context, *Search) Result
 }
 
-func (q quarry) names() []string { return slices.Sorted(maps.Keys(q.all)) }
+func (q target) names() []string { return slices.Sorted(maps.Keys(q.all)) }
 
-func readBy[R any](rulesFor func(string) (R, bool)) func(string) bool {
+func modeledBy[R any](rulesFor func(string) (R, bool)) func(string) bool {
 	return func(version string) bool {
 		_, known := rulesFor(scenario.ModelVersion(version))
 		return known
 	}
 }
 
-func quarryOf(o plan.Overrides) quarry {
+func targetFor(o plan.Overrides) target {
 	switch {
 	case o.Deployment != "":
-		return workloadQuarry(scripted.Deployment{})
+		return workloadTarget(scripted.DeploymentScenario{})
 	case o.StatefulSet != "":
-		return workloadQuarry(scripted.StatefulSet{})
+		return workloadTarget(scripted.StatefulSetScenario{})
 	}
-	return rolloutQuarry()
+	return rolloutTarget()
 }
 
-func rolloutQuarry() quarry {
-	q := quarry{scenario: rollout.Scenario{}, component: scenario.ArgoRollouts, title: "Argo Rollouts",
-		all: rolloutsearch.Usual(), usual: rolloutsearch.Usual(), limited: runner.Overload, find: findInRollout}
+func rolloutTarget() target {
+	q := target{scenario: rollout.Scenario{}, component: scenario.ArgoRollouts, title: "Argo Rollouts",
+		all: rolloutsearch.DefaultLimits(), defaults: rolloutsearch.DefaultLimits(), exampleGuard: runner.Overload, find: findInRollout}
 	q.all[runner.Missing] = runner.MissingLimit
-	q.read = readBy(rollouts.RulesFor)
+	q.isModeled = modeledBy(rollouts.RulesFor)
 	q.name = func(s *Search) string {
-		if subject := s.params.(*rollout.Params).Subject; subject != nil {
-			return fmt.Sprintf("%s of %s", subject.Name, subject.Place)
+		if subject := s.params.(*rollout.Params).UserRollout; subject != nil {
+			return fmt.Sprintf("%s of %s", subject.Name, subject.Location)
 		}
 		return ""
 	}
@@ -69,30 +69,30 @@ func rolloutQuarry() quarry {
 }
 
 func findInRollout(ctx context.Context, s *Search) Result {
-	on := func(version string, params any) *rolloutsearch.Rollout {
-		return &rolloutsearch.Rollout{Rules: rulesOf(version), Spec: params.(*rollout.Params).Model(), Limits: s.limits}
+	on := func(version string, params any) *rolloutsearch.SearchTarget {
+		return &rolloutsearch.SearchTarget{Rules: rulesOf(version), Spec: params.(*rollout.Params).Model(), Limits: s.limits}
 	}
-	var answer rolloutsearch.Answer
+	var result rolloutsearch.SearchResult
 	if r := on(s.versions[0], s.params); len(s.versions) == 1 {
-		answer = r.Search(ctx, s.MaxMoves)
+		result = r.Search(ctx, s.MaxMoves)
 	} else {
-		answer = r.Compare(ctx, rulesOf(s.latest()), s.MaxMoves)
+		result = r.Compare(ctx, rulesOf(s.latest()), s.MaxMoves)
 	}
-	out := Result{Moves: answer.Moves, States: answer.States, Complete: answer.Whole, Faults: []Fault{}}
-	for _, f := range answer.Faults {
-		w := Fault{Not: string(f.Not), Because: texts(f.Because...), moves: f.Moves()}
+	out := Result{Moves: result.Moves, States: result.States, Complete: result.Exhaustive, Faults: []Fault{}}
+	for _, f := range result.Faults {
+		w := Fault{Unaffected: string(f.Unaffected), Because: formatBasis(f.Causes...), moves: f.MoveCount()}
 		// A difference between two releases cannot be evaluated on one of them.
-		if slices.ContainsFunc(f.Wrong, func(one rolloutsearch.Wrong) bool { return one.What != rolloutsearch.Otherwise }) {
-			w.with = func(params any) bool { return on(s.latest(), params).Has(&f) }
+		if slices.ContainsFunc(f.Violations, func(one rolloutsearch.Violation) bool { return one.ID != rolloutsearch.ViolationDiverges }) {
+			w.occursWith = func(params any) bool { return on(s.latest(), params).Reproduces(&f) }
 		}
 		for _, move := range f.Script {
 			w.Script = append(w.Script, move.String())
 		}
-		for _, one := range f.Wrong {
-			w.add(one.What, one.Says, one.Basis...)
+		for _, one := range f.Violations {
+			w.add(one.ID, one.Description, one.Basis...)
 		}
-		for _, group := range f.On {
-			w.On = append(w.On, string(group))
+		for _, group := range f.Affected {
+			w.Affected = append(w.Affected, string(group))
 		}
 		out.Faults = append(out.Faults, w)
 	}
@@ -104,13 +104,13 @@ func rulesOf(version string) rollouts.Rules {
 	return rules
 }
 
-func (w *Fault) add(what, says string, basis ...rollouts.Basis) {
-	w.What, w.Says, w.Basis = add(w.What, what), add(w.Says, says), add(w.Basis, texts(basis...)...)
+func (w *Fault) add(what, description string, basis ...rollouts.Basis) {
+	w.Problems, w.Descriptions, w.Basis = appendUnique(w.Problems, what), appendUnique(w.Descriptions, description), appendUnique(w.Basis, formatBasis(basis...)...)
 }
 
-func workloadQuarry(of scenario.Scenario) quarry {
-	return quarry{scenario: of, component: scenario.Kubernetes, title: "Kubernetes", read: readBy(statefulset.RulesFor),
-		all: scripted.Usual(), usual: scripted.Usual(), limited: workload.Short, name: (*Search).manifest, find: findInWorkload}
+func workloadTarget(of scenario.Scenario) target {
+	return target{scenario: of, component: scenario.Kubernetes, title: "Kubernetes", isModeled: modeledBy(statefulset.RulesFor),
+		all: scripted.DefaultSearchLimits(), defaults: scripted.DefaultSearchLimits(), exampleGuard: workload.Shortfall, name: (*Search).manifest, find: findInWorkload}
 }
 
 func findInWorkload(ctx context.Context, s *Search) Result {
@@ -119,8 +119,8 @@ func findInWorkload(ctx context.Context, s *Search) Result {
 		search.Releases = append(search.Releases, scenario.ModelVersion(v))
 	}
 	result := search.Run(ctx, s.MaxMoves)
-	out := Result{Moves: result.Moves, States: result.States, Complete: result.Whole, Faults: []Fault{}}
-	if key, err := scenario.Ask(s.scenario, scenario.Input{Params: s.params, Versions: s.cell.Versions}); err == nil {
+	out := Result{Moves: result.Moves, States: result.States, Complete: result.Exhausted, Faults: []Fault{}}
+	if key, err := scenario.Evaluate(s.scenario, scenario.Input{Params: s.params, Versions: s.cell.Versions}); err == nil {
 		out.Notes = key.Notes
 	}
 	for _, f := range result.Found {
@@ -128,20 +128,20 @@ func findInWorkload(ctx context.Context, s *Search) Result {
 		i := slices.IndexFunc(out.Faults, func(w Fault) bool { return slices.Equal(w.Script, f.Moves) })
 		if i < 0 {
 			w := Fault{Script: f.Moves, moves: len(f.Moves)}
-			w.with = func(params any) bool {
-				return scripted.Search{Params: params, Releases: search.Releases, Limits: s.limits}.Has(what, f.Moves)
+			w.occursWith = func(params any) bool {
+				return scripted.Search{Params: params, Releases: search.Releases, Limits: s.limits}.HasFault(what, f.Moves)
 			}
-			w.On, w.Not = linesWith(search, what, f.Moves)
+			w.Affected, w.Unaffected = affectedReleases(search, what, f.Moves)
 			i, out.Faults = len(out.Faults), append(out.Faults, w)
 		}
-		out.Faults[i].add(what, search.Says(what, f.Moves), f.What.By)
+		out.Faults[i].add(what, search.DescribeFault(what, f.Moves), f.What.By)
 	}
 	return out
 }
 
 // affectedReleases returns the Kubernetes release ranges that have a fault, and those that do not.
 // It uses the ranges of the StatefulSet model, because Deployments behave the same on all.
-func linesWith(search scripted.Search, what string, script []string) (on []string, not string) {
+func affectedReleases(search scripted.Search, what string, script []string) (on []string, not string) {
 	var without []string
 	searched := search.Releases[len(search.Releases)-1]
 	confirmed := func(version string) bool { return scenario.UnconfirmedNote(scenario.Kubernetes, version) == "" }
@@ -154,7 +154,7 @@ func linesWith(search scripted.Search, what string, script []string) (on []strin
 		if confirmed(searched) && !confirmed(group.Release()) {
 			continue // unconfirmed rules are reported only to users who search them
 		}
-		if search.Releases[len(search.Releases)-1] = group.Release(); search.Has(what, script) {
+		if search.Releases[len(search.Releases)-1] = group.Release(); search.HasFault(what, script) {
 			on = append(on, name)
 		} else {
 			without = append(without, name)

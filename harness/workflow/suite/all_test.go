@@ -13,7 +13,7 @@ import (
 )
 
 // Unlike Ginkgo, RunAll can run several plans in one process.
-func TestAllRunsPlansOneAfterTheOther(t *testing.T) {
+func TestRunAllCanBeCalledRepeatedly(t *testing.T) {
 	t.Parallel()
 	broken := errors.New("broken")
 	for range 2 {
@@ -21,14 +21,14 @@ func TestAllRunsPlansOneAfterTheOther(t *testing.T) {
 		s := &suite.Suite{
 			Plan:    &plan.Plan{Parallel: 2, Cells: []plan.Cell{{Name: "a", Repeat: 2}, {Name: "b", Repeat: 1}}},
 			Prepare: func(_ context.Context, cells []plan.Cell) error { prepared = len(cells); return nil },
-			Run: func(_ context.Context, c plan.Cell, repetition int) (*engine.Outcome, error) {
+			Run: func(_ context.Context, c plan.Cell, repetition int) (*engine.RunResult, error) {
 				if c.Name == "b" {
 					return nil, broken
 				}
-				return &engine.Outcome{}, nil
+				return &engine.RunResult{}, nil
 			},
 		}
-		results, err := s.All(t.Context())
+		results, err := s.RunAll(t.Context())
 		if err != nil || prepared != 2 {
 			t.Fatalf("%v, %d cells prepared", err, prepared)
 		}
@@ -42,18 +42,18 @@ func TestAllRunsPlansOneAfterTheOther(t *testing.T) {
 	}
 }
 
-func TestAllRunsNothingThatCannotBePrepared(t *testing.T) {
+func TestRunAllStopsIfPrepareFails(t *testing.T) {
 	t.Parallel()
 	missing := errors.New("missing")
 	s := &suite.Suite{
 		Plan:    &plan.Plan{Parallel: 1, Cells: []plan.Cell{{Name: "a", Repeat: 1}}},
 		Prepare: func(context.Context, []plan.Cell) error { return missing },
-		Run: func(context.Context, plan.Cell, int) (*engine.Outcome, error) {
+		Run: func(context.Context, plan.Cell, int) (*engine.RunResult, error) {
 			t.Error("it was run")
 			return nil, nil
 		},
 	}
-	if _, err := s.All(t.Context()); !errors.Is(err, missing) {
+	if _, err := s.RunAll(t.Context()); !errors.Is(err, missing) {
 		t.Errorf("got %v", err)
 	}
 }

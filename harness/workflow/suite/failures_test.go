@@ -10,10 +10,10 @@ import (
 	"reckon.dev/reckon/harness/workflow/engine"
 )
 
-func TestASpecFailsForWhatDidNotPassOrIsLeft(t *testing.T) {
+func TestSpecFailsOnFailureOrLeftovers(t *testing.T) {
 	t.Parallel()
-	outcome := func(o judge.Outcome, left error) *engine.Outcome {
-		return &engine.Outcome{Run: report.Run{Verdict: judge.Verdict{Outcome: o, Reasons: []string{"why"}}}, Cleanup: left}
+	outcome := func(o judge.Outcome, left error) *engine.RunResult {
+		return &engine.RunResult{Run: report.RunData{Verdict: judge.Verdict{Outcome: o, Reasons: []string{"why"}}}, Cleanup: left}
 	}
 	left := errors.New("a cluster is left")
 	for name, c := range map[string]struct {

@@ -35,7 +35,7 @@ const envRoot = "RECKON_TEST_SUITE_ROOT"
 
 func TestMain(m *testing.M) {
 	if root := os.Getenv(envRoot); root != "" {
-		playSuite(root)
+		runHelperProcess(root)
 		return
 	}
 	os.Exit(m.Run())
@@ -50,9 +50,9 @@ type cell struct {
 }
 
 // A cell that exceeds its timeout is torn down without affecting other cells.
-func TestLimitEndsACell(t *testing.T) {
-	tier.Long.Need(t)
-	tier.Binaries(t)
+func TestTimeoutEndsOnlyOneCell(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
+	tier.BinariesDir(t)
 	root := t.TempDir()
 	cmd := exec.CommandContext(t.Context(), os.Args[0])
 	cmd.Env = append(os.Environ(), envRoot+"="+root)
@@ -90,14 +90,14 @@ const (
 	quick = "rollback-window[quiet=1s]"
 )
 
-func playSuite(root string) {
-	if err := play(root); err != nil {
+func runHelperProcess(root string) {
+	if err := runSuite(root); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 }
 
-func play(root string) error {
+func runSuite(root string) error {
 	d, err := drills.Find("rollback-window")
 	if err != nil {
 		return err
@@ -109,19 +109,19 @@ func play(root string) error {
 	}
 	e := &engine.Engine{
 		Results: root, Builder: &toolchain.Builder{}, Clock: clock.RealClock{}, Progress: func(p engine.Progress) { fmt.Fprintln(os.Stderr, p.Cell, p.Text) },
-		Provider: func(_ plan.Cell, parts engine.Parts) (cluster.Provider, error) {
-			return providers.New(cluster.Embedded, providers.Means{Root: filepath.Join(root, "clusters"), Parts: parts})
+		Provider: func(_ plan.Cell, parts engine.Artifacts) (cluster.Provider, error) {
+			return providers.New(cluster.Embedded, providers.Config{Root: filepath.Join(root, "clusters"), Artifacts: parts})
 		},
 	}
 	s := &suite.Suite{
 		Plan: p,
-		Limit: func(c plan.Cell) time.Duration {
+		Timeout: func(c plan.Cell) time.Duration {
 			if c.Name == slow {
 				return 5 * time.Second
 			}
 			return time.Hour
 		},
-		Run: func(ctx context.Context, c plan.Cell, repetition int) (*engine.Outcome, error) {
+		Run: func(ctx context.Context, c plan.Cell, repetition int) (*engine.RunResult, error) {
 			parts, err := e.Build(ctx, c)
 			if err != nil {
 				return nil, err

@@ -44,7 +44,7 @@ func (o Options) configuration() (types.SuiteConfig, types.ReporterConfig) {
 }
 
 // FilteredCells returns the cells that match the filters, without running them.
-func (s *Suite) Filtered(ctx context.Context, o Options) ([]plan.Cell, error) {
+func (s *Suite) FilteredCells(ctx context.Context, o Options) ([]plan.Cell, error) {
 	if o.LabelFilter == "" && o.SemVerFilter == "" {
 		return s.Plan.Cells, nil
 	}
@@ -79,15 +79,15 @@ func (s *Suite) Execute(ctx context.Context, o Options) ([]Result, error) {
 			return nil, err
 		}
 	}
-	runs.work()
-	ginkgo.RunSpecs(verdicts{}, s.Plan.Drill, config, reporter)
+	runs.startWorkers()
+	ginkgo.RunSpecs(noopT{}, s.Plan.Drill, config, reporter)
 	return runs.Results(), nil
 }
 
 // RunAll runs every cell without Ginkgo, so it can be called for several plans in one process. It
 // fails only if Prepare fails.
-func (s *Suite) All(ctx context.Context) ([]Result, error) {
-	runs := newRuns(ctx, s)
+func (s *Suite) RunAll(ctx context.Context) ([]Result, error) {
+	runs := newScheduler(ctx, s)
 	for _, cell := range s.Plan.Cells {
 		runs.add(cell)
 	}
@@ -96,12 +96,12 @@ func (s *Suite) All(ctx context.Context) ([]Result, error) {
 			return nil, err
 		}
 	}
-	runs.work()
+	runs.startWorkers()
 	return runs.Results(), nil
 }
 
 // noopT is the testing.T that RunSpecs requires. It ignores failures, because the verdicts report
 // them.
-type verdicts struct{}
+type noopT struct{}
 
-func (verdicts) Fail() {}
+func (noopT) Fail() {}

@@ -17,11 +17,11 @@ import (
 // Scheduler executes the repetitions of the selected cells. A pool of workers runs preselected
 // cells, one cluster after another. Other cells run when their spec starts, as under `go test` and
 // the ginkgo command.
-type Runs struct {
+type Scheduler struct {
 	suite *Suite
 	ctx   context.Context
 	// otherShards holds the cells that match the filters but that Choose excluded.
-	elsewhere map[string]bool
+	otherShards map[string]bool
 
 	mu    sync.Mutex
 	tasks map[string]*task
@@ -39,20 +39,20 @@ type task struct {
 	done    chan struct{}
 }
 
-func newRuns(ctx context.Context, s *Suite) *Runs {
-	return &Runs{suite: s, ctx: ctx, elsewhere: map[string]bool{}, tasks: map[string]*task{}}
+func newScheduler(ctx context.Context, s *Suite) *Scheduler {
+	return &Scheduler{suite: s, ctx: ctx, otherShards: map[string]bool{}, tasks: map[string]*task{}}
 }
 
 // choose queues the cells that pass Ginkgo's filters and Suite.Choose. preview comes from
 // PreviewSpecs. The error is ErrNoCellSelected or comes from Suite.Choose.
-func (r *Runs) choose(preview ginkgo.Report) error {
+func (r *Scheduler) choose(preview ginkgo.Report) error {
 	selected := map[string]bool{}
 	for _, spec := range preview.SpecReports {
 		selected[spec.LeafNodeText] = !spec.State.Is(types.SpecStateSkipped | types.SpecStatePending)
 	}
 	left := slices.DeleteFunc(slices.Clone(r.suite.Plan.Cells), func(c plan.Cell) bool { return !selected[c.Name] })
 	if len(left) == 0 {
-		return ErrNothing
+		return ErrNoCellSelected
 	}
 	chosen := left
 	if r.suite.Choose != nil {
@@ -65,14 +65,14 @@ func (r *Runs) choose(preview ginkgo.Report) error {
 		if slices.ContainsFunc(chosen, func(c plan.Cell) bool { return c.Name == cell.Name }) {
 			r.add(cell)
 		} else {
-			r.elsewhere[cell.Name] = true
+			r.otherShards[cell.Name] = true
 		}
 	}
 	return nil
 }
 
 // chosen returns the queued cells.
-func (r *Runs) chosen() []plan.Cell {
+func (r *Scheduler) chosen() []plan.Cell {
 	var out []plan.Cell
 	for _, t := range r.order {
 		out = append(out, t.cell)
@@ -81,13 +81,13 @@ func (r *Runs) chosen() []plan.Cell {
 }
 
 // startWorkers starts the workers that run the queued cells.
-func (r *Runs) work() {
+func (r *Scheduler) startWorkers() {
 	type job struct {
 		task       *task
 		repetition int
 	}
 	var queue []job
-	for _, c := range plan.ByCluster(r.chosen()) {
+	for _, c := range plan.GroupByCluster(r.chosen()) {
 		for _, n := range r.suite.repetitions(c) {
 			queue = append(queue, job{r.tasks[c.Name], n})
 		}
@@ -108,7 +108,7 @@ func (r *Runs) work() {
 	}
 }
 
-func (r *Runs) add(c plan.Cell) *task {
+func (r *Scheduler) add(c plan.Cell) *task {
 	t := &task{cell: c, left: len(r.suite.repetitions(c)), done: make(chan struct{})}
 	t.ctx, t.stop = context.WithCancelCause(r.ctx)
 	r.mu.Lock()
@@ -117,20 +117,20 @@ func (r *Runs) add(c plan.Cell) *task {
 	return t
 }
 
-func (r *Runs) run(t *task, repetition int) Result {
+func (r *Scheduler) run(t *task, repetition int) Result {
 	result := Result{Cell: t.cell, Repetition: repetition}
 	if cause := context.Cause(t.ctx); cause != nil {
 		result.Err = &engine.AbortError{Cause: cause}
 		return result
 	}
-	limit := r.suite.limit(t.cell)
+	limit := r.suite.runTimeout(t.cell)
 	ctx, cancel := context.WithTimeoutCause(t.ctx, limit, fmt.Errorf("the run took longer than its limit of %s", limit))
 	defer cancel()
 	result.Outcome, result.Err = r.suite.Run(ctx, t.cell, repetition)
 	return result
 }
 
-func (r *Runs) finish(t *task, result Result) {
+func (r *Scheduler) finish(t *task, result Result) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	t.results = append(t.results, result)
@@ -143,7 +143,7 @@ func (r *Runs) finish(t *task, result Result) {
 
 // wait returns the results of all repetitions of a cell. If Ginkgo ends the spec on a timeout or
 // interrupt, it cancels the cell's runs and waits for their teardown. Other cells continue.
-func (r *Runs) of(ctx context.Context, c plan.Cell) []Result {
+func (r *Scheduler) wait(ctx context.Context, c plan.Cell) []Result {
 	r.mu.Lock()
 	t := r.tasks[c.Name]
 	r.mu.Unlock()
@@ -167,7 +167,7 @@ func (r *Runs) of(ctx context.Context, c plan.Cell) []Result {
 }
 
 // Results waits for all runs and returns their results in cell order.
-func (r *Runs) Results() []Result {
+func (r *Scheduler) Results() []Result {
 	r.done.Wait()
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-func TestTheRepetitionsThatAreLeftAreRun(t *testing.T) {
+func TestOnlyPendingRepetitionsRun(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		repetitions func(plan.Cell) []int
@@ -20,9 +20,9 @@ func TestTheRepetitionsThatAreLeftAreRun(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := &Suite{Repetitions: c.repetitions, Run: func(context.Context, plan.Cell, int) (*engine.Outcome, error) { return nil, nil }}
+			s := &Suite{Repetitions: c.repetitions, Run: func(context.Context, plan.Cell, int) (*engine.RunResult, error) { return nil, nil }}
 			var got []int
-			for _, r := range newRuns(t.Context(), s).of(t.Context(), plan.Cell{Name: "cell", Repeat: 2}) {
+			for _, r := range newScheduler(t.Context(), s).wait(t.Context(), plan.Cell{Name: "cell", Repeat: 2}) {
 				got = append(got, r.Repetition)
 			}
 			if !slices.Equal(got, c.want) {

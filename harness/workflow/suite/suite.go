@@ -32,28 +32,28 @@ type Suite struct {
 	// Close, if set, removes shared clusters. Callers of Register call it after RunSpecs.
 	Close func(ctx context.Context) error
 	// Timeout, if set, returns the time limit for one run of a cell. The default is generous.
-	Limit func(c plan.Cell) time.Duration
+	Timeout func(c plan.Cell) time.Duration
 }
 
 // RunFunc runs one repetition of a cell. It returns an error if there is no verdict.
-type RunFunc func(ctx context.Context, c plan.Cell, repetition int) (*engine.Outcome, error)
+type RunFunc func(ctx context.Context, c plan.Cell, repetition int) (*engine.RunResult, error)
 
 // Result is the result of one repetition of a cell.
 type Result struct {
 	Cell       plan.Cell
 	Repetition int
-	Outcome    *engine.Outcome
+	Outcome    *engine.RunResult
 	Err        error
 }
 
 // ErrNoCellSelected means that the filters excluded every cell.
-var ErrNothing = errors.New("no cell was selected")
+var ErrNoCellSelected = errors.New("no cell was selected")
 
 // Register declares one spec for each cell. It must be called from a function
 // that runs before RunSpecs, never from an importable package's variables
 // (onsi/ginkgo#1206). The results are complete when RunSpecs has returned.
-func (s *Suite) Register(ctx context.Context) *Runs {
-	runs := newRuns(ctx, s)
+func (s *Suite) Register(ctx context.Context) *Scheduler {
+	runs := newScheduler(ctx, s)
 	ginkgo.Describe(s.Plan.Drill, func() {
 		for _, cell := range s.Plan.Cells {
 			body := func(ctx ginkgo.SpecContext) { spec(ctx, runs, cell) }
@@ -67,7 +67,7 @@ func (s *Suite) Register(ctx context.Context) *Runs {
 // its semantic version constraints.
 func (s *Suite) decorations(c plan.Cell) []any {
 	labels := ginkgo.Labels{c.Scenario, c.Provider}
-	out := []any{ginkgo.SpecTimeout(s.patience()), ginkgo.GracePeriod(time.Minute)}
+	out := []any{ginkgo.SpecTimeout(s.specTimeout()), ginkgo.GracePeriod(time.Minute)}
 	for component, version := range c.Versions {
 		if dir, _ := plan.SplitVersion(version); dir == "" {
 			labels = append(labels, component+"-"+version)
@@ -79,11 +79,11 @@ func (s *Suite) decorations(c plan.Cell) []any {
 
 // runTimeout returns the time limit for one run. It only stops hung runs and is not a performance
 // check.
-func (s *Suite) limit(c plan.Cell) time.Duration {
-	if s.Limit != nil {
-		return s.Limit(c)
+func (s *Suite) runTimeout(c plan.Cell) time.Duration {
+	if s.Timeout != nil {
+		return s.Timeout(c)
 	}
-	return 3*c.Expected() + 5*time.Minute
+	return 3*c.ExpectedDuration() + 5*time.Minute
 }
 
 // repetitions returns the repetition numbers to run for a cell.
@@ -99,19 +99,19 @@ func (s *Suite) repetitions(c plan.Cell) []int {
 }
 
 // specTimeout covers all runs of the plan, because a spec's runs may be scheduled last.
-func (s *Suite) patience() time.Duration {
+func (s *Suite) specTimeout() time.Duration {
 	total := time.Minute
 	for _, c := range s.Plan.Cells {
-		total += time.Duration(c.Repeat) * (s.limit(c) + time.Minute)
+		total += time.Duration(c.Repeat) * (s.runTimeout(c) + time.Minute)
 	}
 	return total
 }
 
-func spec(ctx ginkgo.SpecContext, runs *Runs, cell plan.Cell) {
-	if runs.elsewhere[cell.Name] {
+func spec(ctx ginkgo.SpecContext, runs *Scheduler, cell plan.Cell) {
+	if runs.otherShards[cell.Name] {
 		ginkgo.Skip("another machine runs it")
 	}
-	results := runs.of(ctx, cell)
+	results := runs.wait(ctx, cell)
 	for _, r := range results {
 		if r.Err == nil {
 			ginkgo.AddReportEntry(fmt.Sprintf("verdict %d", r.Repetition), string(r.Outcome.Run.Verdict.Outcome), ginkgo.ReportEntryVisibilityFailureOrVerbose)

@@ -43,10 +43,10 @@ type bisection struct {
 	drill    *drills.Drill
 	versions []string
 	// goodRuns are the runs of the good version.
-	with []compare.Run
+	goodRuns []compare.JudgedRun
 	// codes are the exit codes collected so far.
-	codes []int
-	told  BisectResult
+	codes  []int
+	result BisectResult
 }
 
 // BisectResult is the outcome of a bisection.
@@ -57,9 +57,9 @@ type BisectResult struct {
 	Trials    []Trial `json:"trials"`
 	// FirstDifferent is the first release that differs from the good one, and LastSame is the last
 	// that does not. Between lists the releases between them that could not be decided.
-	First   string   `json:"first,omitempty"`
-	Last    string   `json:"last,omitempty"`
-	Between []string `json:"between,omitempty"`
+	FirstDifferent string   `json:"first,omitempty"`
+	LastSame       string   `json:"last,omitempty"`
+	Between        []string `json:"between,omitempty"`
 	// Untried are the releases before LastSame that were not run. A difference may have appeared
 	// and disappeared in them.
 	Untried  []string `json:"untried,omitempty"`
@@ -68,9 +68,9 @@ type BisectResult struct {
 
 // A Trial is the comparison of one release with the good one.
 type Trial struct {
-	Version string        `json:"version"`
-	Answer  bisect.Answer `json:"answer"`
-	Why     string        `json:"why"`
+	Version string         `json:"version"`
+	Result  bisect.Outcome `json:"answer"`
+	Reason  string         `json:"why"`
 }
 
 // Bisect finds the first release on which a drill behaves differently than on the good one. If the
@@ -84,43 +84,43 @@ func Bisect(ctx context.Context, drill string, f *BisectOptions) (*BisectResult,
 }
 
 func (s *bisection) run(ctx context.Context) (*BisectResult, error) {
-	answer, err := s.ends(ctx)
+	outcome, err := s.compareEnds(ctx)
 	if err != nil {
 		return nil, err
 	}
 	find := bisect.Search
 	if s.Baselines != "" { // also finds a temporary difference between equal ends
-		find = bisect.InOrder
-	} else if answer != bisect.Differs {
-		return s.without(answer)
+		find = bisect.SearchLinear
+	} else if outcome != bisect.Differs {
+		return s.endInconclusive(outcome)
 	}
-	found, err := find(len(s.versions), func(i int) (bisect.Answer, error) { return s.trial(ctx, s.versions[i]) })
+	found, err := find(len(s.versions), func(i int) (bisect.Outcome, error) { return s.tryVersion(ctx, s.versions[i]) })
 	if err != nil {
 		return nil, err
 	}
-	if answer != bisect.Differs && found.Differs == len(s.versions)-1 {
-		return s.without(answer)
+	if outcome != bisect.Differs && found.FirstDifferent == len(s.versions)-1 {
+		return s.endInconclusive(outcome)
 	}
-	s.found(found)
-	if len(found.Between) > 0 {
+	s.setFound(found)
+	if len(found.Skipped) > 0 {
 		s.codes = append(s.codes, exit.Inconclusive)
 	}
-	fmt.Fprintln(s.Out, s.told.ending())
+	fmt.Fprintln(s.Out, s.result.conclusion())
 	return s.end(nil)
 }
 
 // end sets the exit code and returns the result, with an error unless the code is exit.Pass.
 func (s *bisection) end(err error) (*BisectResult, error) {
-	s.told.ExitCode = exit.Worst(s.codes)
-	if s.told.ExitCode == exit.Pass {
-		return &s.told, nil
+	s.result.ExitCode = exit.Worst(s.codes)
+	if s.result.ExitCode == exit.Pass {
+		return &s.result, nil
 	}
-	return &s.told, &exit.Error{Code: s.told.ExitCode, Err: err}
+	return &s.result, &exit.Error{Code: s.result.ExitCode, Err: err}
 }
 
-func (s *bisection) found(f bisect.Found) {
-	s.told.First, s.told.Last = s.versions[f.Differs], s.versions[f.Same]
-	s.told.Between, s.told.Untried = s.names(f.Between), s.names(f.Untried)
+func (s *bisection) setFound(f bisect.Result) {
+	s.result.FirstDifferent, s.result.LastSame = s.versions[f.FirstDifferent], s.versions[f.LastSame]
+	s.result.Between, s.result.Untried = s.names(f.Skipped), s.names(f.Untried)
 }
 
 func (s *bisection) names(versions []int) []string {
@@ -132,12 +132,12 @@ func (s *bisection) names(versions []int) []string {
 }
 
 // conclusion describes the result in one sentence.
-func (s BisectResult) ending() string {
+func (s BisectResult) conclusion() string {
 	or := ""
 	if len(s.Between) > 0 {
 		or = fmt.Sprintf(", or one of %s, which could not be told", strings.Join(s.Between, ", "))
 	}
-	out := fmt.Sprintf("first release that differs: %s%s (%s is the last that does not)", s.First, or, s.Last)
+	out := fmt.Sprintf("first release that differs: %s%s (%s is the last that does not)", s.FirstDifferent, or, s.LastSame)
 	if len(s.Untried) > 0 {
 		out += fmt.Sprintf("; not tried: %s, in which the difference may have come and gone", strings.Join(s.Untried, ", "))
 	}
@@ -163,19 +163,19 @@ func newBisection(ctx context.Context, arg string, f *BisectOptions) (*bisection
 	if semver.Compare(f.Good, f.Bad) >= 0 {
 		return nil, exit.UsageError(fmt.Errorf("--good %s is not before --bad %s", f.Good, f.Bad))
 	}
-	if err := f.settleComponent(d); err != nil {
+	if err := f.inferComponent(d); err != nil {
 		return nil, exit.UsageError(err)
 	}
-	if _, err := versioned(d, f.Overrides, f.Component, f.Good); err != nil {
+	if _, err := planVersion(d, f.Overrides, f.Component, f.Good); err != nil {
 		return nil, exit.UsageError(err)
 	}
-	versions, err := releases(ctx, f)
-	told := BisectResult{Component: f.Component, Good: f.Good, Bad: f.Bad, Trials: []Trial{}}
-	return &bisection{BisectOptions: f, drill: d, versions: versions, told: told}, err
+	versions, err := releasesInRange(ctx, f)
+	result := BisectResult{Component: f.Component, Good: f.Good, Bad: f.Bad, Trials: []Trial{}}
+	return &bisection{BisectOptions: f, drill: d, versions: versions, result: result}, err
 }
 
 // inferComponent sets Component, if it is empty, to the only component that the drill tests.
-func (f *BisectOptions) settleComponent(d *drills.Drill) error {
+func (f *BisectOptions) inferComponent(d *drills.Drill) error {
 	p, err := plan.New(d, f.Overrides)
 	if err != nil || f.Component != "" {
 		return err
@@ -202,8 +202,8 @@ func (f *BisectOptions) settleComponent(d *drills.Drill) error {
 }
 
 // releasesInRange returns the available releases from the good version to the bad one.
-func releases(ctx context.Context, f *BisectOptions) ([]string, error) {
-	all, err := had(ctx, f)
+func releasesInRange(ctx context.Context, f *BisectOptions) ([]string, error) {
+	all, err := availableReleases(ctx, f)
 	if err != nil {
 		return nil, err
 	}
@@ -217,7 +217,7 @@ func releases(ctx context.Context, f *BisectOptions) ([]string, error) {
 
 // availableReleases returns the recorded releases with Baselines, and otherwise those that can be
 // built.
-func had(ctx context.Context, f *BisectOptions) ([]string, error) {
+func availableReleases(ctx context.Context, f *BisectOptions) ([]string, error) {
 	if f.Baselines != "" {
 		return lookup.RecordedReleases(ctx, f.Baselines, f.Component)
 	}
@@ -236,20 +236,20 @@ func had(ctx context.Context, f *BisectOptions) ([]string, error) {
 }
 
 // compareEnds compares the bad version with the good one.
-func (s *bisection) ends(ctx context.Context) (bisect.Answer, error) {
+func (s *bisection) compareEnds(ctx context.Context) (bisect.Outcome, error) {
 	fmt.Fprintf(s.Out, "%s %s to %s: %d releases\n", s.Component, s.Good, s.Bad, len(s.versions))
-	runs, err := s.runs(ctx, s.Good)
+	runs, err := s.runsOn(ctx, s.Good)
 	if err != nil {
 		return "", err
 	}
-	s.with = runs
-	return s.trial(ctx, s.Bad)
+	s.goodRuns = runs
+	return s.tryVersion(ctx, s.Bad)
 }
 
 // endInconclusive ends a bisection in which the good and the bad version were not shown to differ.
-func (s *bisection) without(answer bisect.Answer) (*BisectResult, error) {
+func (s *bisection) endInconclusive(outcome bisect.Outcome) (*BisectResult, error) {
 	what := "do not differ: there is nothing to find"
-	if answer == bisect.Skip {
+	if outcome == bisect.Skip {
 		what = "could not be told apart: --repeat more"
 	}
 	s.codes = append(s.codes, exit.Inconclusive)
@@ -257,8 +257,8 @@ func (s *bisection) without(answer bisect.Answer) (*BisectResult, error) {
 }
 
 // runsOn runs the drill on a version, or loads its recordings.
-func (s *bisection) runs(ctx context.Context, version string) ([]compare.Run, error) {
-	p, err := versioned(s.drill, s.Overrides, s.Component, version)
+func (s *bisection) runsOn(ctx context.Context, version string) ([]compare.JudgedRun, error) {
+	p, err := planVersion(s.drill, s.Overrides, s.Component, version)
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
@@ -267,7 +267,7 @@ func (s *bisection) runs(ctx context.Context, version string) ([]compare.Run, er
 		if err != nil {
 			return nil, err
 		}
-		return lookup.Comparables(recorded)
+		return lookup.ComparableRuns(recorded)
 	}
 	results, codes, err := s.RunPlan(ctx, p)
 	if err != nil {
@@ -277,44 +277,44 @@ func (s *bisection) runs(ctx context.Context, version string) ([]compare.Run, er
 		return nil, &exit.Error{Code: exit.Worst(s.codes), Err: fmt.Errorf("interrupted at %s %s", s.Component, version)}
 	}
 	ran, _ := executor.JudgedRuns(results)
-	return lookup.Comparables(ran)
+	return lookup.ComparableRuns(ran)
 }
 
 // tryVersion compares a version with the good one and records the result.
-func (s *bisection) trial(ctx context.Context, version string) (bisect.Answer, error) {
-	runs, err := s.runs(ctx, version)
+func (s *bisection) tryVersion(ctx context.Context, version string) (bisect.Outcome, error) {
+	runs, err := s.runsOn(ctx, version)
 	if err != nil && ctx.Err() != nil {
 		return "", err
 	}
 	if err != nil { // it cannot be built, or the drill does not support it
-		s.tried(version, bisect.Skip, err.Error())
+		s.recordTrial(version, bisect.Skip, err.Error())
 		return bisect.Skip, nil
 	}
-	c, err := compare.Sides(s.Component+" "+s.Good, s.with, s.Component+" "+version, runs, compare.Options{})
+	c, err := compare.Sides(s.Component+" "+s.Good, s.goodRuns, s.Component+" "+version, runs, compare.Options{})
 	if err != nil {
 		return "", exit.UsageError(err)
 	}
-	answer, why := tell(c)
-	s.tried(version, answer, why)
-	return answer, nil
+	outcome, why := classify(c)
+	s.recordTrial(version, outcome, why)
+	return outcome, nil
 }
 
 // recordTrial adds a trial to the result and prints it immediately.
-func (s *bisection) tried(version string, answer bisect.Answer, why string) {
-	s.told.Trials = append(s.told.Trials, Trial{version, answer, why})
-	fmt.Fprintf(s.Out, "%-10s %s: %s\n", version, answer, report.Visible(why))
+func (s *bisection) recordTrial(version string, outcome bisect.Outcome, why string) {
+	s.result.Trials = append(s.result.Trials, Trial{version, outcome, why})
+	fmt.Fprintf(s.Out, "%-10s %s: %s\n", version, outcome, report.Sanitize(why))
 }
 
 // classify maps a comparison to a bisection result and a reason.
-func tell(c compare.Comparison) (bisect.Answer, string) {
+func classify(c compare.Comparison) (bisect.Outcome, string) {
 	for _, cell := range c.Cells {
-		if ds := cell.Behaviour(); len(ds) > 0 {
+		if ds := cell.BehaviourDifferences(); len(ds) > 0 {
 			why := fmt.Sprintf("%s: %s %s was %s, and is %s", cell.Cell, ds[0].Kind, ds[0].Of, ds[0].A.Observed, ds[0].B.Observed)
 			return bisect.Differs, why
 		}
 	}
-	if !c.Complete() || slices.ContainsFunc(c.Cells, compare.Cell.Unsure) {
-		return bisect.Skip, report.ComparisonStory(c)
+	if !c.Complete() || slices.ContainsFunc(c.Cells, compare.CellPair.Unreliable) {
+		return bisect.Skip, report.ComparisonSummary(c)
 	}
-	return bisect.Same, report.ComparisonStory(c)
+	return bisect.Same, report.ComparisonSummary(c)
 }

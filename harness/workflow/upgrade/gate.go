@@ -34,7 +34,7 @@ type Gate struct {
 }
 
 // Runs are a gate's runs: those of the old version, of the new version, and of the upgrade itself.
-type Runs [3][]report.Run
+type Runs [3][]report.RunData
 
 // DecideFunc evaluates and prints a gate's runs, and returns the command's error. codes are the
 // exit codes that no verdict implies.
@@ -43,7 +43,7 @@ type DecideFunc func(g *Gate, sides Runs, codes []int) error
 // Run runs the gate's plans as a new campaign and calls decide.
 func (f *Gate) Run(ctx context.Context, x *executor.Executor, p GatePlan, decide DecideFunc) error {
 	joined, _ := p.Join(f)
-	of := &campaign.Gate{Component: f.Component, From: f.From, To: f.To, Fleet: f.Fleet, Baselines: f.Baselines, Search: f.Search}
+	of := &campaign.GateSpec{Component: f.Component, From: f.From, To: f.To, Fleet: f.Fleet, Baselines: f.Baselines, Search: f.Search}
 	s := x.StartGate(campaign.Manifest{Drill: f.Drill, Overrides: f.Overrides, Gate: of, Plan: joined})
 	return f.runSuite(ctx, x, p, s, decide)
 }
@@ -92,7 +92,7 @@ func (f *Gate) runSuite(ctx context.Context, x *executor.Executor, p GatePlan, s
 
 // warnOfOtherKubernetes warns if baselines come from a Kubernetes version that p does not use,
 // because a difference could then be caused by Kubernetes.
-func warnOfOtherKubernetes(stderr io.Writer, runs []report.Run, p *plan.Plan) {
+func warnOfOtherKubernetes(stderr io.Writer, runs []report.RunData, p *plan.Plan) {
 	for _, r := range runs {
 		recorded := lookup.KubernetesVersion(r.Header)
 		if !slices.ContainsFunc(p.Cells, func(c plan.Cell) bool { return c.Versions[scenario.Kubernetes] == recorded }) {
@@ -109,7 +109,7 @@ func (f *Gate) LoadRecorded(ctx context.Context, dir string, p GatePlan) (sides 
 	for i, side := range []struct {
 		version string
 		of      *plan.Plan
-	}{{f.From, p.old}, {f.To, p.new}, {f.From, p.swaps}} {
+	}{{f.From, p.old}, {f.To, p.new}, {f.From, p.upgrades}} {
 		if len(side.of.Cells) == 0 {
 			continue
 		}

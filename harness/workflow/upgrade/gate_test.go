@@ -73,17 +73,17 @@ func TestBaselinesOfACellHaveOneKubernetesVersion(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p := &plan.Plan{Cells: []plan.Cell{{Versions: map[string]string{"kubernetes": c.cell}}}}
-			var runs []compare.Run
+			var runs []compare.JudgedRun
 			for _, v := range c.recorded {
-				runs = append(runs, compare.Run{Header: recording.Header{Components: []recording.Component{{Name: "kubernetes", Version: v}}}})
+				runs = append(runs, compare.JudgedRun{Header: recording.Header{Components: []recording.Component{{Name: "kubernetes", Version: v}}}})
 			}
 			got := lookup.MatchRuns(runs, p.Cells)
 			if !slices.Equal(got, c.want) {
 				t.Errorf("runs %v, want %v", got, c.want)
 			}
-			var matched []report.Run
+			var matched []report.RunData
 			for _, i := range got {
-				matched = append(matched, report.Run{Header: runs[i].Header})
+				matched = append(matched, report.RunData{Header: runs[i].Header})
 			}
 			var stderr strings.Builder
 			warnOfOtherKubernetes(&stderr, matched, p)
@@ -107,7 +107,7 @@ func runsOfCells(t *testing.T, dir string, p *plan.Plan) []string {
 		if err != nil {
 			t.Fatal(err)
 		}
-		run, err := engine.Comparable(report.Run{Header: h})
+		run, err := engine.ToComparable(report.RunData{Header: h})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -20,7 +20,7 @@ import (
 
 // GatePlan holds a gate's three plans: the old version, the new version, and the upgrade itself.
 type GatePlan struct {
-	old, new, swaps *plan.Plan
+	old, new, upgrades *plan.Plan
 }
 
 // Join merges the plans into one. For each cell it also returns the index in Runs of the plan that
@@ -29,15 +29,15 @@ func (p GatePlan) Join(f *Gate) (*plan.Plan, []int) {
 	if f.Baselines != "" { // the old version is not run
 		p.old = &plan.Plan{Drill: p.old.Drill}
 	}
-	all, from := plan.Join(p.old, p.new, p.swaps)
+	all, from := plan.Join(p.old, p.new, p.upgrades)
 	// The upgrade takes longest, so start it first. Otherwise it would run alone at the end.
 	if i := slices.Index(from, 2); i > 0 {
-		all.Cells, from = first(all.Cells, i), first(from, i)
+		all.Cells, from = moveToFront(all.Cells, i), moveToFront(from, i)
 	}
 	return all, from
 }
 
-func first[T any](all []T, i int) []T {
+func moveToFront[T any](all []T, i int) []T {
 	return slices.Concat(all[i:i+1], all[:i], all[i+1:])
 }
 
@@ -46,7 +46,7 @@ func (f *Gate) Plan(ctx context.Context) (GatePlan, error) {
 	return exit.Interruptible(ctx, func() (GatePlan, error) {
 		p, err := f.makePlan()
 		if err == nil && f.Search != 0 {
-			err = f.addFound(ctx, p)
+			err = f.addSearchCells(ctx, p)
 		}
 		return p, exit.UsageError(err)
 	})
@@ -55,7 +55,7 @@ func (f *Gate) Plan(ctx context.Context) (GatePlan, error) {
 func (f *Gate) makePlan() (GatePlan, error) {
 	name := f.Drill
 	if name == "" {
-		name = defaultGate(f.Component)
+		name = defaultDrill(f.Component)
 	}
 	if name == "" {
 		return GatePlan{}, fmt.Errorf("--drill is missing: no drill is the default for %s", f.Component)
@@ -65,18 +65,18 @@ func (f *Gate) makePlan() (GatePlan, error) {
 		return GatePlan{}, err
 	}
 	var out GatePlan
-	if out.old, err = versioned(d, f.Overrides, f.Component, f.From); err != nil {
+	if out.old, err = planVersion(d, f.Overrides, f.Component, f.From); err != nil {
 		return out, err
 	}
-	if out.new, err = versioned(d, f.Overrides, f.Component, f.To); err != nil {
+	if out.new, err = planVersion(d, f.Overrides, f.Component, f.To); err != nil {
 		return out, err
 	}
-	out.swaps, err = f.swapPlan(d)
+	out.upgrades, err = f.planUpgrade(d)
 	return out, err
 }
 
 // defaultDrill returns the drill that a component's gate runs by default, or "" if there is none.
-func defaultGate(component string) string {
+func defaultDrill(component string) string {
 	switch component {
 	case scenario.ArgoRollouts:
 		return "rollouts-upgrade"
@@ -88,7 +88,7 @@ func defaultGate(component string) string {
 
 // planVersion plans a drill on one version of a component. It drops the cells that do not use the
 // component.
-func versioned(d *drills.Drill, o plan.Overrides, component, version string) (*plan.Plan, error) {
+func planVersion(d *drills.Drill, o plan.Overrides, component, version string) (*plan.Plan, error) {
 	o.Versions = append(slices.Clone(o.Versions), component+"="+version)
 	p, err := plan.New(d, o)
 	if err != nil {
@@ -103,14 +103,14 @@ func versioned(d *drills.Drill, o plan.Overrides, component, version string) (*p
 
 // upgradeScenarios maps a component to the scenario that upgrades it under idle workloads. The
 // parameters of these scenarios are the versions and the manifests.
-var replacing = map[string]string{scenario.ArgoRollouts: "upgrade-noop", scenario.Kubernetes: "kubernetes-upgrade"}
+var upgradeScenarios = map[string]string{scenario.ArgoRollouts: "upgrade-noop", scenario.Kubernetes: "kubernetes-upgrade"}
 
 // planUpgrade plans the upgrade from the old version to the new one, if the component has a
 // scenario for that. These cells use both versions, so they are not compared with other cells.
-func (f *Gate) swapPlan(beside *drills.Drill) (*plan.Plan, error) {
-	name, way := replacing[f.Component], onTheWay(f.From, f.To)
+func (f *Gate) planUpgrade(beside *drills.Drill) (*plan.Plan, error) {
+	name, way := upgradeScenarios[f.Component], intermediateReleases(f.From, f.To)
 	// Plan a Kubernetes downgrade, or an upgrade across several minor versions, only with --fleet.
-	far := f.Component == scenario.Kubernetes && (len(way) > 0 || !later(f.To, f.From))
+	far := f.Component == scenario.Kubernetes && (len(way) > 0 || !isNewer(f.To, f.From))
 	if name == "" || far && f.Fleet == "" {
 		if f.Fleet != "" {
 			return nil, fmt.Errorf("--fleet: there is no scenario in which %s is replaced under a fleet", f.Component)
@@ -138,18 +138,18 @@ func (f *Gate) swapPlan(beside *drills.Drill) (*plan.Plan, error) {
 	return p, err
 }
 
-func later(version, than string) bool {
+func isNewer(version, than string) bool {
 	return semver.Compare(scenario.ModelVersion(version), scenario.ModelVersion(than)) > 0
 }
 
 // intermediateReleases returns the latest known Kubernetes release of each minor version between
 // from and to. A control plane is upgraded one minor version at a time.
-func onTheWay(from, to string) []string {
+func intermediateReleases(from, to string) []string {
 	newest := map[string]string{}
 	for _, v := range toolchain.ByName(scenario.Kubernetes).Known {
 		minor := semver.MajorMinor(v)
-		between := later(minor, semver.MajorMinor(scenario.ModelVersion(from))) && later(semver.MajorMinor(scenario.ModelVersion(to)), minor)
-		if between && (newest[minor] == "" || later(v, newest[minor])) {
+		between := isNewer(minor, semver.MajorMinor(scenario.ModelVersion(from))) && isNewer(semver.MajorMinor(scenario.ModelVersion(to)), minor)
+		if between && (newest[minor] == "" || isNewer(v, newest[minor])) {
 			newest[minor] = v
 		}
 	}
@@ -158,16 +158,16 @@ func onTheWay(from, to string) []string {
 
 // gateSearchMoves is the maximum script length in a gate's search, which then takes a second or
 // two.
-const gateMoves = 4
+const gateSearchMoves = 4
 
 // addSearchCells searches for scripts whose result differs between the versions, and adds them as
 // cells to the plans of both.
-func (f *Gate) addFound(ctx context.Context, p GatePlan) error {
+func (f *Gate) addSearchCells(ctx context.Context, p GatePlan) error {
 	if f.Component != scenario.ArgoRollouts || f.Search < 0 {
 		return fmt.Errorf("--search: expected a number of scripts, in a gate of %s", scenario.ArgoRollouts)
 	}
 	o := plan.Overrides{Rollout: f.Rollout, Kubernetes: f.Kubernetes, Repeat: f.Repeat}
-	s, err := search.New(ctx, &search.Options{Overrides: o, From: f.From, To: f.To, MaxMoves: gateMoves, MaxFaults: f.Search})
+	s, err := search.New(ctx, &search.Options{Overrides: o, From: f.From, To: f.To, MaxMoves: gateSearchMoves, MaxFaults: f.Search})
 	if err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 // Params holds the parameters of blue-green.
 type Params struct {
 	rolloutspec.Manifest
-	Course               string            `json:"course" enum:"update,abort,retry,superseded,superseded-approved,rollback,rollback-early,forward-again,scaled" doc:"what happens: an update; one that is aborted, or aborted and retried; a third version over the second, before or after its approval; a rollback after the old ReplicaSet is gone, or while it is kept; the way forward again after that; spec.replicas raised in the middle"`
+	Variant              string            `json:"course" enum:"update,abort,retry,superseded,superseded-approved,rollback,rollback-early,forward-again,scaled" doc:"what happens: an update; one that is aborted, or aborted and retried; a third version over the second, before or after its approval; a rollback after the old ReplicaSet is gone, or while it is kept; the way forward again after that; spec.replicas raised in the middle"`
 	Replicas             int               `json:"replicas" min:"1" max:"50" doc:"replicas of the Rollout"`
 	PreviewReplicaCount  int               `json:"previewReplicaCount" min:"0" max:"50" unset:"0" doc:"pods of a preview before it is approved; 0 leaves it unset, so that a preview has all"`
 	Approval             string            `json:"approval" enum:"none,by-hand,seconds" doc:"what an update waits for: nothing; somebody (autoPromotionEnabled: false); or autoPromotionSeconds"`
@@ -31,22 +31,22 @@ type Params struct {
 
 // Values of Params.Variant.
 const (
-	Update             = "update"
-	Abort              = "abort"
-	Retry              = "retry"
-	Superseded         = "superseded"
-	SupersededApproved = "superseded-approved"
-	Rollback           = "rollback"
-	RollbackEarly      = "rollback-early"
-	ForwardAgain       = "forward-again"
-	Scaled             = "scaled"
+	VariantUpdate             = "update"
+	VariantAbort              = "abort"
+	VariantRetry              = "retry"
+	VariantSuperseded         = "superseded"
+	VariantSupersededApproved = "superseded-approved"
+	VariantRollback           = "rollback"
+	VariantRollbackEarly      = "rollback-early"
+	VariantForwardAgain       = "forward-again"
+	VariantScaled             = "scaled"
 )
 
 // Values of Params.Approval.
 const (
-	None    = "none"
-	ByHand  = "by-hand"
-	Seconds = "seconds"
+	ApprovalNone   = "none"
+	ApprovalManual = "by-hand"
+	ApprovalTimed  = "seconds"
 )
 
 // Scenario implements blue-green.
@@ -65,39 +65,39 @@ func (Scenario) Needs(any) cluster.Capabilities {
 
 func (Scenario) Defaults() any {
 	return &Params{
-		Course: Update, Replicas: 4, PreviewReplicaCount: 1, Approval: ByHand, AutoPromotionSeconds: 8,
+		Variant: VariantUpdate, Replicas: 4, PreviewReplicaCount: 1, Approval: ApprovalManual, AutoPromotionSeconds: 8,
 		ScaleDownDelay: 20, AbortScaleDownDelay: 10, Quiet: scenario.Duration(10 * time.Second),
 	}
 }
 
 // Check rejects parameters that make no sense for the selected variant.
-func (p *Params) Check(runner.Setting) error {
+func (p *Params) Check(runner.Environment) error {
 	switch {
 	case p.PreviewReplicaCount > p.Replicas:
-		return scenario.Refuse("previewReplicaCount", "%d is more than the %d replicas", p.PreviewReplicaCount, p.Replicas)
-	case p.Course == SupersededApproved && (p.PreviewReplicaCount == 0 || p.PreviewReplicaCount == p.Replicas || p.Approval != ByHand):
-		return scenario.Refuse("course", "%s needs a preview that is smaller than replicas, and approval: %s", p.Course, ByHand)
-	case p.PromoteEarly && p.Approval != Seconds:
-		return scenario.Refuse("promoteEarly", "goes with approval: %s only", Seconds)
-	case p.PromoteFull && p.Course != Rollback:
-		return scenario.Refuse("promoteFull", "goes with course: %s only", Rollback)
-	case p.MissingPods > 0 && p.Course != RollbackEarly:
-		return scenario.Refuse("missingPods", "goes with course: %s only", RollbackEarly)
+		return scenario.NewFieldError("previewReplicaCount", "%d is more than the %d replicas", p.PreviewReplicaCount, p.Replicas)
+	case p.Variant == VariantSupersededApproved && (p.PreviewReplicaCount == 0 || p.PreviewReplicaCount == p.Replicas || p.Approval != ApprovalManual):
+		return scenario.NewFieldError("course", "%s needs a preview that is smaller than replicas, and approval: %s", p.Variant, ApprovalManual)
+	case p.PromoteEarly && p.Approval != ApprovalTimed:
+		return scenario.NewFieldError("promoteEarly", "goes with approval: %s only", ApprovalTimed)
+	case p.PromoteFull && p.Variant != VariantRollback:
+		return scenario.NewFieldError("promoteFull", "goes with course: %s only", VariantRollback)
+	case p.MissingPods > 0 && p.Variant != VariantRollbackEarly:
+		return scenario.NewFieldError("missingPods", "goes with course: %s only", VariantRollbackEarly)
 	case p.MissingPods > p.Replicas:
-		return scenario.Refuse("missingPods", "%d is more than the %d replicas", p.MissingPods, p.Replicas)
-	case p.Course == Retry && p.AbortScaleDownDelay > 0 && p.AbortScaleDownDelay < leastAbortDelay:
-		return scenario.Refuse("abortScaleDownDelaySeconds", "%d may be over before the retry, expected 0 or at least %d", p.AbortScaleDownDelay, leastAbortDelay)
+		return scenario.NewFieldError("missingPods", "%d is more than the %d replicas", p.MissingPods, p.Replicas)
+	case p.Variant == VariantRetry && p.AbortScaleDownDelay > 0 && p.AbortScaleDownDelay < minAbortDelay:
+		return scenario.NewFieldError("abortScaleDownDelaySeconds", "%d may be over before the retry, expected 0 or at least %d", p.AbortScaleDownDelay, minAbortDelay)
 	}
 	return nil
 }
 
 // minAbortDelay is the shortest abort delay, in seconds, within which a retry reliably arrives.
-const leastAbortDelay = 6
+const minAbortDelay = 6
 
 // spec returns the Rollout spec for the model.
 func (p *Params) spec() rollouts.Spec {
-	b := &rollouts.BlueGreen{Approval: p.Approval == ByHand}
-	if p.Approval == Seconds {
+	b := &rollouts.BlueGreen{Approval: p.Approval == ApprovalManual}
+	if p.Approval == ApprovalTimed {
 		b.AutoPromotionSeconds = p.AutoPromotionSeconds
 	}
 	if p.PreviewReplicaCount > 0 {

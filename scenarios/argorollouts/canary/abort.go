@@ -47,7 +47,7 @@ const minDelayForImmediateRetry = 10
 
 // abortPhases holds the phase titles of one abort: the command, v1 becoming fully ready, and the
 // scale-down delay.
-type abortPhases struct{ command, whole, delay string }
+type abortPhases struct{ command, stableReady, delay string }
 
 var (
 	firstAbort  = abortPhases{"abort", "v1 becomes ready again", "abort delay"}
@@ -56,42 +56,42 @@ var (
 
 // Plan simulates the abort and any retry. After each command, unready pods recover (those of v1
 // first) and the abort's scale-down delay elapses.
-func (p *AbortParams) Plan(on runner.Setting) *runner.Plan {
-	c := p.paused(on)
-	c.Turn(firstAbort.command, rollouts.Do(rollouts.ActAbort))
+func (p *AbortParams) Plan(on runner.Environment) *runner.RolloutPlan {
+	c := p.timelineBeforeAbort(on)
+	c.AddPhase(firstAbort.command, rollouts.Do(rollouts.ActAbort))
 	if p.Retry == RetryAtOnce {
-		c.Turn("retry", rollouts.Do(rollouts.ActRetry))
+		c.AddPhase("retry", rollouts.Do(rollouts.ActRetry))
 	}
-	c.Heal(firstAbort.whole, runner.V1)
-	c.Heal("v2 becomes ready again", runner.V2)
-	c.Wait(firstAbort.delay)
+	c.RampUpIfMissing(firstAbort.stableReady, runner.V1)
+	c.RampUpIfMissing("v2 becomes ready again", runner.V2)
+	c.WaitForScaleDown(firstAbort.delay)
 	if p.Retry == RetryAfter {
-		c.Turn("retry", rollouts.Do(rollouts.ActRetry))
-		c.Heal("v1 becomes ready after the retry", runner.V1)
-		c.Heal("v2 becomes ready once more", runner.V2)
+		c.AddPhase("retry", rollouts.Do(rollouts.ActRetry))
+		c.RampUpIfMissing("v1 becomes ready after the retry", runner.V1)
+		c.RampUpIfMissing("v2 becomes ready once more", runner.V2)
 	}
 	if p.Again {
-		c.Turn(secondAbort.command, rollouts.Do(rollouts.ActAbort))
-		c.Heal(secondAbort.whole, runner.V1)
-		c.Wait(secondAbort.delay)
+		c.AddPhase(secondAbort.command, rollouts.Do(rollouts.ActAbort))
+		c.RampUpIfMissing(secondAbort.stableReady, runner.V1)
+		c.WaitForScaleDown(secondAbort.delay)
 	}
-	return p.Planned(c, addAbortClaims)
+	return p.BuildPlan(c, addAbortClaims)
 }
 
 // timelineBeforeAbort simulates the update up to the abort. It rejects parameters that leave
 // nothing to abort.
-func (p *AbortParams) paused(on runner.Setting) *Course {
-	c := NewCourse(on.Rules, p.Model(p.AbortDelay))
-	c.RefuseIf(p.Replicas < 1, "replicas", "expected at least 1: without pods there is nothing to abort")
-	c.RefuseIf(p.Retry == RetryAtOnce && p.AbortDelay > 0 && p.AbortDelay < minDelayForImmediateRetry, "abortScaleDownDelaySeconds", "%d s are too short to retry in, expected at least %d", p.AbortDelay, minDelayForImmediateRetry)
-	c.RefuseIf(p.Again && p.Retry == RetryNone, "again", "wants a retry, expected retry: at-once or after")
-	c.Update()
-	c.RefuseIf(c.Machine.Status().FullyPromoted(), "steps", "%s never stops, so nothing is left to abort; expected a pause without end", p.Steps)
-	c.RefuseIf(!c.Machine.Status().Paused, "steps", "with %s and %d replicas Argo Rollouts %s never gets to a pause", p.Steps, p.Replicas, on.Version)
+func (p *AbortParams) timelineBeforeAbort(on runner.Environment) *Timeline {
+	c := NewTimeline(on.Rules, p.Model(p.AbortDelay))
+	c.RejectIf(p.Replicas < 1, "replicas", "expected at least 1: without pods there is nothing to abort")
+	c.RejectIf(p.Retry == RetryAtOnce && p.AbortDelay > 0 && p.AbortDelay < minDelayForImmediateRetry, "abortScaleDownDelaySeconds", "%d s are too short to retry in, expected at least %d", p.AbortDelay, minDelayForImmediateRetry)
+	c.RejectIf(p.Again && p.Retry == RetryNone, "again", "wants a retry, expected retry: at-once or after")
+	c.UpdateToV2()
+	c.RejectIf(c.Machine.Status().FullyPromoted(), "steps", "%s never stops, so nothing is left to abort; expected a pause without end", p.Steps)
+	c.RejectIf(!c.Machine.Status().Paused, "steps", "with %s and %d replicas Argo Rollouts %s never gets to a pause", p.Steps, p.Replicas, on.Version)
 	lose := func(field, version string, pods int) {
-		if has := c.Set(version).Available; pods > 0 {
-			c.RefuseIf(pods > has, field, "%d is more than the %d pods that %s has when the abort comes", pods, has, version)
-			c.Turn(version+" loses pods", rollouts.Ready(version, max(0, has-pods)))
+		if has := c.ReplicaSetOf(version).Available; pods > 0 {
+			c.RejectIf(pods > has, field, "%d is more than the %d pods that %s has when the abort comes", pods, has, version)
+			c.AddPhase(version+" loses pods", rollouts.Ready(version, max(0, has-pods)))
 		}
 	}
 	lose("stableMissing", runner.V1, p.StableMissing)
@@ -106,22 +106,22 @@ const maxScaleDownLag = 10 * time.Second
 // addAbortClaims claims whether the abort persists, how many abort events are logged, and how long
 // the canary is kept once it has no traffic and v1 is fully available. The deadline annotation has
 // whole seconds, so the scale-down may come one second early.
-func addAbortClaims(p *runner.Plan, out *judge.Prediction) {
-	out.Claims = append(out.Claims, p.Aborts("abort-status"), p.Told("abort-events", rollouts.RuleBranchC, rollouts.RuleSubsetGuard))
+func addAbortClaims(p *runner.RolloutPlan, out *judge.Prediction) {
+	out.Claims = append(out.Claims, p.AbortStatusClaim("abort-status"), p.AbortEventsClaim("abort-events", rollouts.RuleBranchC, rollouts.RuleSubsetGuard))
 	for _, a := range []abortPhases{firstAbort, secondAbort} {
-		leg, ok := p.Leg(a.delay)
-		if !ok || leg.Start.Size[runner.V2] == 0 || leg.Final().Size[runner.V2] > 0 {
+		phase, ok := p.PhaseByTitle(a.delay)
+		if !ok || phase.Start.Size[runner.V2] == 0 || phase.Final().Size[runner.V2] > 0 {
 			continue
 		}
-		wait := time.Duration(leg.Move().Count) * time.Second
+		wait := time.Duration(phase.FirstMove().Count) * time.Second
 		kept := judge.Within{
-			From: runner.Is(runner.Weight, judge.Equal, 0), To: runner.Is(runner.Size(runner.V2), judge.Equal, 0),
+			From: runner.NewCondition(runner.SeriesWeight, judge.Equal, 0), To: runner.NewCondition(runner.SizeSeries(runner.V2), judge.Equal, 0),
 			Min: wait - time.Second, Max: wait + maxScaleDownLag, Window: series.Window{From: a.command, To: a.delay},
 		}
-		if _, ok := p.Leg(a.whole); ok {
-			kept.From, kept.Window.From = runner.Is(runner.Available(runner.V1), judge.GreaterEqual, p.Spec.Replicas), a.whole
+		if _, ok := p.PhaseByTitle(a.stableReady); ok {
+			kept.From, kept.Window.From = runner.NewCondition(runner.AvailableSeries(runner.V1), judge.GreaterEqual, p.Spec.Replicas), a.stableReady
 		}
-		out.Claims = append(out.Claims, p.Claim(Slug(a.delay), fmt.Sprintf("v2 is kept for %s from when it gets nothing and v1 is whole", wait), kept,
+		out.Claims = append(out.Claims, p.NewClaim(ClaimID(a.delay), fmt.Sprintf("v2 is kept for %s from when it gets nothing and v1 is whole", wait), kept,
 			rollouts.RuleAbortDelay, rollouts.RuleDelaysAbort, rollouts.RuleDeadlines))
 	}
 }

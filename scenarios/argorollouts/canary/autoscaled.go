@@ -43,7 +43,7 @@ func (AutoscaledScenario) Summary() string {
 // after scaling.
 func (AutoscaledScenario) Defaults() any {
 	p := &AutoscaledParams{Params: DefaultParams(), MinReplicas: 1, MaxReplicas: 40, Load: 950, NewLoad: 1520, When: LoadWhilePaused}
-	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.Forever(), rolloutspec.SetWeight(30), rolloutspec.Forever()}
+	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(30), rolloutspec.PauseIndefinitely()}
 	return p
 }
 
@@ -51,7 +51,7 @@ func (AutoscaledScenario) Defaults() any {
 // and then rises by 60 %. Timed pauses become indefinite ones, which the script promotes.
 func (p *AutoscaledParams) Adapt(given func(param string) bool) (notes []string) {
 	if !given("steps") {
-		p.Steps, notes = p.Steps.Endless()
+		p.Steps, notes = p.Steps.WithIndefinitePauses()
 	}
 	if !given("load") {
 		p.Load = 95 * p.Replicas
@@ -67,32 +67,32 @@ func (p *AutoscaledParams) Adapt(given func(param string) bool) (notes []string)
 
 // Plan simulates the update with the HPA. It rejects parameters whose result would depend on when
 // the HPA syncs.
-func (p *AutoscaledParams) Plan(on runner.Setting) *runner.Plan {
-	c := p.play(on.Rules)
-	c.RefuseIf(c.Machine.Status().Stable != runner.V2 || c.Machine.Missing(runner.V2), "steps", "with %s and %d replicas the update does not come to its end", p.Steps, p.Replicas)
-	plan := p.Planned(c.Course, func(plan *runner.Plan, out *judge.Prediction) { p.ask(plan, on, out) })
-	if d := estimateHPADuration(plan); d > hpa.Stabilization-time.Minute && plan.Refused == nil {
-		plan.Refused = scenario.Refuse("ramp", "the run would take %s, expected a minute less than the %s after which the autoscaler forgets what it proposed", d.Round(time.Second), hpa.Stabilization)
+func (p *AutoscaledParams) Plan(on runner.Environment) *runner.RolloutPlan {
+	c := p.simulate(on.Rules)
+	c.RejectIf(c.Machine.Status().Stable != runner.V2 || c.Machine.HasUnavailablePods(runner.V2), "steps", "with %s and %d replicas the update does not come to its end", p.Steps, p.Replicas)
+	plan := p.BuildPlan(c.Timeline, func(plan *runner.RolloutPlan, out *judge.Prediction) { p.addHPAPrediction(plan, on, out) })
+	if d := estimateHPADuration(plan); d > hpa.StabilizationWindow-time.Minute && plan.ValidationErr == nil {
+		plan.ValidationErr = scenario.NewFieldError("ramp", "the run would take %s, expected a minute less than the %s after which the autoscaler forgets what it proposed", d.Round(time.Second), hpa.StabilizationWindow)
 	}
 	return plan
 }
 
 // Check validates the parameters. The HPA must be stable at the initial replica count.
-func (p *AutoscaledParams) Check(on runner.Setting) error {
-	if _, timed := p.Steps.Endless(); timed != nil {
-		return scenario.Refuse("steps", "%s: a pause with an end may be over before the autoscaler looks, expected pauses without one", p.Steps)
+func (p *AutoscaledParams) Check(on runner.Environment) error {
+	if _, timed := p.Steps.WithIndefinitePauses(); timed != nil {
+		return scenario.NewFieldError("steps", "%s: a pause with an end may be over before the autoscaler looks, expected pauses without one", p.Steps)
 	}
 	if rollouts.Routing(p.Routing) == rollouts.RoutingNone {
-		return scenario.Refuse("routing", "%q leaves no weight to hold against pods, expected services or subsets", p.Routing)
+		return scenario.NewFieldError("routing", "%q leaves no weight to hold against pods, expected services or subsets", p.Routing)
 	}
 	if p.Replicas < p.MinReplicas || p.Replicas > p.MaxReplicas {
-		return scenario.Refuse("replicas", "%d is outside the autoscaler's bounds, expected %d to %d", p.Replicas, p.MinReplicas, p.MaxReplicas)
+		return scenario.NewFieldError("replicas", "%d is outside the autoscaler's bounds, expected %d to %d", p.Replicas, p.MinReplicas, p.MaxReplicas)
 	}
-	if n := p.autoscaler().SyncExternal(autoscaling.External(p.Load), p.Replicas).Current; n != p.Replicas {
-		return scenario.Refuse("load", "at %d %% the autoscaler makes %d of %d replicas before the update begins, expected a load at which it rests", p.Load, n, p.Replicas)
+	if n := p.initialHPA().SyncExternal(autoscaling.ExternalLoad(p.Load), p.Replicas).Current; n != p.Replicas {
+		return scenario.NewFieldError("load", "at %d %% the autoscaler makes %d of %d replicas before the update begins, expected a load at which it rests", p.Load, n, p.Replicas)
 	}
 	if p.Quiet.Std() < 2*autoscaling.SyncPeriod {
-		return scenario.Refuse("quiet", "%s has hardly a sync in it, expected at least %s", p.Quiet, 2*autoscaling.SyncPeriod)
+		return scenario.NewFieldError("quiet", "%s has hardly a sync in it, expected at least %s", p.Quiet, 2*autoscaling.SyncPeriod)
 	}
 	return p.Params.Check(on)
 }
@@ -101,14 +101,14 @@ func (p *AutoscaledParams) Check(on runner.Setting) error {
 // measured in real runs.
 const hpaSetupTime = 20 * time.Second
 
-func (AutoscaledScenario) Expected(params any) time.Duration {
-	return estimateHPADuration(params.(*AutoscaledParams).Plan(runner.SettingOf(scenario.Input{})))
+func (AutoscaledScenario) ExpectedDuration(params any) time.Duration {
+	return estimateHPADuration(params.(*AutoscaledParams).Plan(runner.NewEnvironment(scenario.Input{})))
 }
 
 // estimateHPADuration returns the plan's duration plus half an HPA sync period before each command
 // and a full period for each scaling decision.
-func estimateHPADuration(plan *runner.Plan) time.Duration {
-	d := plan.Expected() + hpaSetupTime
+func estimateHPADuration(plan *runner.RolloutPlan) time.Duration {
+	d := plan.EstimateDuration() + hpaSetupTime
 	for _, stop := range plan.Stops {
 		switch {
 		case isUserCommand(stop):

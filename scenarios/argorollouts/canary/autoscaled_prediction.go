@@ -22,83 +22,83 @@ const (
 	ExcessReplicas = "excess"  // replicas beyond those that the higher load needs
 )
 
-const excessSentence = "replicas above those that the greater of both loads needs; by default none"
+const excessDescription = "replicas above those that the greater of both loads needs; by default none"
 
 // Guards returns the canary guards and the guard on excess replicas.
 func (s AutoscaledScenario) Guards() map[string]string {
 	out := s.Base.Guards()
-	out[ExcessReplicas] = excessSentence
+	out[ExcessReplicas] = excessDescription
 	return out
 }
 
 // addHPAPrediction adds the HPA's claims, series, guard and chart panel to out.
-func (p *AutoscaledParams) ask(plan *runner.Plan, on runner.Setting, out *judge.Prediction) {
+func (p *AutoscaledParams) addHPAPrediction(plan *runner.RolloutPlan, on runner.Environment, out *judge.Prediction) {
 	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(on.Versions))
-	k := autoscaling.Key{Rules: rules}
+	k := autoscaling.ClaimBuilder{Rules: rules}
 	out.Model += ", autoscaler " + rules.Tag()
 	out.Notes = append(out.Notes, stubMetricsNote)
 	out.Definitions = append(out.Definitions, p.definitions()...)
-	out.Claims = append(out.Claims, plan.Takes("replicas", "spec.replicas takes exactly these values, in this order", runner.Wanted, rollouts.RuleScaleStatus, rollouts.RuleScaling))
+	out.Claims = append(out.Claims, plan.SequenceClaim("replicas", "spec.replicas takes exactly these values, in this order", runner.SeriesReplicas, rollouts.RuleScaleStatus, rollouts.RuleScaling))
 	out.Claims = slices.Concat(out.Claims, earlyWeightClaims(plan), hpaClaims(plan, k))
 	// The HPA counts the pods of both versions as the current size, so it can overshoot.
-	worst := float64(max(0, slices.Max(plan.Sequence(func(r rollouts.Row) int { return r.Replicas }))-p.needed()))
+	worst := float64(max(0, slices.Max(plan.Sequence(func(r rollouts.Row) int { return r.Replicas }))-p.neededReplicas()))
 	out.Guards = append(out.Guards, judge.Guard{
-		ID: ExcessReplicas, Sentence: excessSentence, Basis: k.Basis(hpa.RuleStatusSize), Series: ExcessReplicas, Limit: on.Guards[ExcessReplicas], Expected: &worst, Window: plan.Drilled(),
+		ID: ExcessReplicas, Sentence: excessDescription, Basis: k.SourceRefs(hpa.RuleStatusSize), Series: ExcessReplicas, Limit: on.Guards[ExcessReplicas], Expected: &worst, Window: plan.DrillWindow(),
 	})
 	out.Chart.Panels = append([]judge.Panel{{Title: "replicas", Unit: "pods", Lines: []judge.Line{
-		{Series: runner.Wanted, Label: "spec.replicas"}, {Series: autoscaling.Desired, Label: "wanted by the autoscaler"},
+		{Series: runner.SeriesReplicas, Label: "spec.replicas"}, {Series: autoscaling.DesiredReplicas, Label: "wanted by the autoscaler"},
 	}}}, out.Chart.Panels...)
 }
 
 func (p *AutoscaledParams) definitions() []series.Definition {
-	return append(autoscaling.Definitions(autoscaling.Counted),
-		autoscaling.Of(AverageLoad, "load of a pod as the autoscaler computed it", autoscaling.Reading(autoscaling.Carried)),
+	return append(autoscaling.Definitions(autoscaling.HeartbeatValue),
+		autoscaling.DefineSeries(AverageLoad, "load of a pod as the autoscaler computed it", autoscaling.MetricValue(autoscaling.AverageLoadValue)),
 		series.Definition{Name: ExcessReplicas, Unit: "pods", Doc: "replicas above those that the greater load needs", Derive: &series.Derived{
-			Inputs: []string{runner.Wanted}, Value: func(in []float64) float64 { return max(0, in[0]-float64(p.needed())) },
+			Inputs: []string{runner.SeriesReplicas}, Value: func(in []float64) float64 { return max(0, in[0]-float64(p.neededReplicas())) },
 		}},
 	)
 }
 
 // neededReplicas returns how many replicas the higher of the two loads needs.
-func (p *AutoscaledParams) needed() int {
+func (p *AutoscaledParams) neededReplicas() int {
 	load := (max(p.Load, p.NewLoad) + 99) / 100
 	return max(p.Replicas, p.MinReplicas, min(load, p.MaxReplicas))
 }
 
 // earlyWeightClaims claims the highest canary weight between the load change and v1 reaching its
 // new size. It returns nil if v1 needs no more pods.
-func earlyWeightClaims(p *runner.Plan) []judge.Claim {
-	legs := p.Legs()
-	legs = legs[slices.IndexFunc(legs, func(l rollouts.Leg) bool { return l.Title == stepLoad }):]
-	size := legs[0].Final().Size[runner.V1]
-	check := judge.Extremum{Of: runner.Weight, While: runner.Is(runner.Available(runner.V1), judge.Less, size), Window: series.Window{From: stepLoad}}
-	for _, leg := range legs {
-		if leg.Move().Version == runner.V1 || leg.Final().Available[runner.V1] >= size {
+func earlyWeightClaims(p *runner.RolloutPlan) []judge.Claim {
+	phases := p.Phases()
+	phases = phases[slices.IndexFunc(phases, func(l rollouts.ScriptPhase) bool { return l.Title == stepLoad }):]
+	size := phases[0].Final().Size[runner.V1]
+	check := judge.Extremum{Of: runner.SeriesWeight, While: runner.NewCondition(runner.AvailableSeries(runner.V1), judge.Less, size), Window: series.Window{From: stepLoad}}
+	for _, phase := range phases {
+		if phase.FirstMove().Version == runner.V1 || phase.Final().Available[runner.V1] >= size {
 			break
 		}
-		check.Window.To, check.Want = leg.Title, max(check.Want, float64(slices.Max(leg.WeightSequence())))
+		check.Window.To, check.Want = phase.Title, max(check.Want, float64(slices.Max(phase.WeightSequence())))
 	}
 	if check.Window.To == "" {
 		return nil
 	}
-	return []judge.Claim{p.Claim("early", fmt.Sprintf("the greatest canary weight from the new load on while v1 has fewer than its %d pods available", size), check,
+	return []judge.Claim{p.NewClaim("early", fmt.Sprintf("the greatest canary weight from the new load on while v1 has fewer than its %d pods available", size), check,
 		rollouts.RuleStableGuard, rollouts.RuleSubsetGuard, rollouts.RuleAtDesired, rollouts.RuleSetWeight)}
 }
 
 // hpaClaims returns the claims about the HPA's own behavior.
-func hpaClaims(p *runner.Plan, k autoscaling.Key) []judge.Claim {
-	desired, looks := p.In(p.Trace, p.Drilled(), runner.Wanted), autoscaling.Syncs(p.Quiet)
-	desired.Of = autoscaling.Desired
+func hpaClaims(p *runner.RolloutPlan, k autoscaling.ClaimBuilder) []judge.Claim {
+	desired, syncs := p.SequenceCheck(p.Trace, p.DrillWindow(), runner.SeriesReplicas), autoscaling.MinSyncs(p.Quiet)
+	desired.Of = autoscaling.DesiredReplicas
 	for _, stop := range p.Stops {
 		if isUserCommand(stop) {
-			looks++
+			syncs++
 		}
 	}
-	why := k.Basis(hpa.RuleStatusSize, hpa.RuleExternal, hpa.RuleTolerance, hpa.RuleHighest, hpa.RuleStabilized, hpa.RuleBounds)
+	why := k.SourceRefs(hpa.RuleStatusSize, hpa.RuleExternal, hpa.RuleTolerance, hpa.RuleHighest, hpa.RuleStabilized, hpa.RuleBounds)
 	return []judge.Claim{
 		{ID: "desired", Sentence: "the autoscaler wants exactly these sizes, in this order", Basis: why, Check: desired},
-		k.Works(p.Drilled()),
-		k.Looks(looks, "it looks again and again, before each command and after the end", p.Drilled()),
-		k.Stays(runner.Wanted, p.Quiet, runner.During(runner.StepQuiet)),
+		k.ScalingActiveClaim(p.DrillWindow()),
+		k.MinSyncsClaim(syncs, "it looks again and again, before each command and after the end", p.DrillWindow()),
+		k.SteadyStateClaim(runner.SeriesReplicas, p.Quiet, runner.StepWindow(runner.StepQuiet)),
 	}
 }

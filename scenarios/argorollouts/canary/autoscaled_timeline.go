@@ -17,34 +17,34 @@ const stepLoad = "the load changes"
 var newestHPARules, _ = hpa.RulesFor("newest")
 
 // initialHPA returns the HPA model before its first sync.
-func (p *AutoscaledParams) autoscaler() hpa.Autoscaler {
-	return newestHPARules.New(hpa.Bounds{Min: p.MinReplicas, Max: p.MaxReplicas}, hpa.Usage{}, p.Replicas)
+func (p *AutoscaledParams) initialHPA() hpa.Autoscaler {
+	return newestHPARules.NewAutoscaler(hpa.Bounds{Min: p.MinReplicas, Max: p.MaxReplicas}, hpa.Usage{}, p.Replicas)
 }
 
 // hpaTimeline is a Timeline with a simulated HPA. The HPA syncs whenever the Rollout is idle, and
 // each scaling decision becomes a phase of its own.
 type hpaTimeline struct {
-	*Course
+	*Timeline
 	autoscaler hpa.Autoscaler
-	load       hpa.External
+	load       hpa.ExternalMetric
 }
 
-func (p *AutoscaledParams) play(rules rollouts.Rules) *hpaTimeline {
-	c := &hpaTimeline{Course: NewCourse(rules, p.Model(-1)), autoscaler: p.autoscaler().SyncExternal(autoscaling.External(p.Load), p.Replicas), load: autoscaling.External(p.Load)}
-	c.turn(LegUpdate, rollouts.Deploy(runner.V2))
+func (p *AutoscaledParams) simulate(rules rollouts.Rules) *hpaTimeline {
+	c := &hpaTimeline{Timeline: NewTimeline(rules, p.Model(-1)), autoscaler: p.initialHPA().SyncExternal(autoscaling.ExternalLoad(p.Load), p.Replicas), load: autoscaling.ExternalLoad(p.Load)}
+	c.applyAndSync(PhaseUpdate, rollouts.Deploy(runner.V2))
 	if p.When != LoadWhileScaling {
-		c.grow(LegGrow, runner.V2)
+		c.grow(PhaseV2Ready, runner.V2)
 	}
 	if p.When == LoadWhileFinishing {
-		c.promote(c.pauses)
+		c.promote(c.hasPausesLeft)
 	}
-	c.change(autoscaling.External(p.NewLoad))
+	c.changeLoad(autoscaling.ExternalLoad(p.NewLoad))
 	c.grow("v2 becomes ready under the new load", runner.V2)
 	if p.When == LoadWhilePaused {
-		c.past()
+		c.promoteIfPaused()
 		c.grow("v2 becomes ready after the pause", runner.V2)
 	}
-	c.share()
+	c.readyStableToThreshold()
 	c.grow("v1 becomes ready", runner.V1)
 	c.grow("v2 becomes ready after v1", runner.V2)
 	c.promote(func() bool { return true })
@@ -52,24 +52,24 @@ func (p *AutoscaledParams) play(rules rollouts.Rules) *hpaTimeline {
 }
 
 // applyAndSync adds a phase for mv and then syncs the HPA.
-func (c *hpaTimeline) turn(name string, mv rollouts.Move) {
-	c.Turn(name, mv)
-	c.look()
+func (c *hpaTimeline) applyAndSync(name string, mv rollouts.RolloutMove) {
+	c.AddPhase(name, mv)
+	c.syncHPA()
 }
 
 // grow makes all pods of version ready, if any is not.
 func (c *hpaTimeline) grow(name, version string) {
-	if c.Machine.Missing(version) {
+	if c.Machine.HasUnavailablePods(version) {
 		c.growTo(name, version, 0)
 	}
 }
 
 // readyStableToThreshold makes v1 pods ready in two phases: up to one fewer than the stable traffic
 // share needs (rollout/trafficrouting.go:138, v1.8.2), and then that last pod.
-func (c *hpaTimeline) share() {
+func (c *hpaTimeline) readyStableToThreshold() {
 	rules := c.Machine.Rules()
 	at := rollouts.View{Spec: c.Machine.Spec(), Status: c.Machine.Status()}
-	needs := rules.StableNeeds(at.Spec, at.CurrentSetWeight())
+	needs := rules.RequiredStablePods(at.Spec, at.CurrentSetWeight())
 	for n := max(1, needs-1); n <= needs; n++ {
 		if rs, _ := c.Machine.ReplicaSet(runner.V1); rs.Available < n && n < rs.Size {
 			c.growTo(fmt.Sprintf("%d pods of v1 are ready", n), runner.V1, n)
@@ -79,21 +79,21 @@ func (c *hpaTimeline) share() {
 
 // growTo makes pods ready up to the given count, or all if it is 0. That takes longer than an HPA
 // sync period, so growTo rejects parameters with which the HPA would scale in between.
-func (c *hpaTimeline) growTo(name, version string, most int) {
-	before := len(c.Play().Rows)
-	c.Ramp(name, version, most)
-	for _, r := range c.Play().Rows[before:] {
+func (c *hpaTimeline) growTo(name, version string, maxReady int) {
+	before := len(c.Result().Rows)
+	c.RampUp(name, version, maxReady)
+	for _, r := range c.Result().Rows[before:] {
 		n := c.autoscaler.SyncExternal(c.load, r.Pods()).Current
-		c.RefuseIf(n != c.autoscaler.Current, "steps", "while %s there are %d pods, at which the autoscaler makes %d of %d replicas: the rest would depend on when it looks", name, r.Pods(), n, c.autoscaler.Current)
+		c.RejectIf(n != c.autoscaler.Current, "steps", "while %s there are %d pods, at which the autoscaler makes %d of %d replicas: the rest would depend on when it looks", name, r.Pods(), n, c.autoscaler.Current)
 	}
-	c.look()
+	c.syncHPA()
 }
 
 // syncHPA syncs the HPA against the idle Rollout until the replica count stops changing.
-func (c *hpaTimeline) look() {
+func (c *hpaTimeline) syncHPA() {
 	for {
 		before := c.autoscaler.Current
-		c.autoscaler = c.autoscaler.SyncExternal(c.load, c.Play().Final().Pods())
+		c.autoscaler = c.autoscaler.SyncExternal(c.load, c.Result().Final().Pods())
 		if c.autoscaler.Current == before {
 			return
 		}
@@ -102,41 +102,41 @@ func (c *hpaTimeline) look() {
 }
 
 // changeLoad sets a new load and applies the HPA's reaction.
-func (c *hpaTimeline) change(load hpa.External) {
+func (c *hpaTimeline) changeLoad(load hpa.ExternalMetric) {
 	c.load = load
-	c.autoscaler = c.autoscaler.SyncExternal(load, c.Play().Final().Pods())
+	c.autoscaler = c.autoscaler.SyncExternal(load, c.Result().Final().Pods())
 	c.scale(stepLoad)
-	c.look()
+	c.syncHPA()
 }
 
 // scale adds a phase that writes the HPA's replica count to the Rollout.
-func (c *hpaTimeline) scale(name string) { c.Turn(name, rollouts.Scale(c.autoscaler.Current)) }
+func (c *hpaTimeline) scale(name string) { c.AddPhase(name, rollouts.Scale(c.autoscaler.Current)) }
 
 // promote promotes the Rollout while it is paused. After each promotion it stops if more returns
 // false, and otherwise makes the v2 pods ready.
 func (c *hpaTimeline) promote(more func() bool) {
-	for c.past() && more() {
+	for c.promoteIfPaused() && more() {
 		c.grow(fmt.Sprintf("v2 becomes ready after step %d", c.Machine.Status().Index), runner.V2)
 	}
 }
 
 // promoteIfPaused promotes the Rollout if it is paused, and reports whether it did.
-func (c *hpaTimeline) past() bool {
+func (c *hpaTimeline) promoteIfPaused() bool {
 	s := c.Machine.Status()
 	if !s.Paused {
 		return false
 	}
-	c.turn(fmt.Sprintf("promote past step %d", s.Index+1), rollouts.Do(rollouts.ActPromote))
+	c.applyAndSync(fmt.Sprintf("promote past step %d", s.Index+1), rollouts.Do(rollouts.ActPromote))
 	return true
 }
 
 // hasPausesLeft reports whether any remaining step is a pause.
-func (c *hpaTimeline) pauses() bool {
+func (c *hpaTimeline) hasPausesLeft() bool {
 	steps := c.Machine.Spec().Steps
-	return slices.ContainsFunc(steps[min(c.Machine.Status().Index, len(steps)):], func(s rollouts.Step) bool { return s.Pause != nil })
+	return slices.ContainsFunc(steps[min(c.Machine.Status().Index, len(steps)):], func(s rollouts.CanaryStep) bool { return s.Pause != nil })
 }
 
 // isUserCommand reports whether the move is a deployment of v2 or a promotion.
-func isUserCommand(stop rollouts.Stop) bool {
-	return stop.Title == LegUpdate && stop.Move.Act == rollouts.ActDeploy || stop.Move.Act == rollouts.ActPromote
+func isUserCommand(stop rollouts.MoveResult) bool {
+	return stop.Title == PhaseUpdate && stop.Move.Act == rollouts.ActDeploy || stop.Move.Act == rollouts.ActPromote
 }

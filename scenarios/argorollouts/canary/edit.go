@@ -11,7 +11,7 @@ import (
 
 // EditParams holds the parameters of canary-steps-edited.
 type EditParams struct {
-	runner.Canary
+	runner.CanaryParams
 	Edit        string            `json:"edit" enum:"steps,replicas" doc:"what is edited while v2 is paused at its first weight"`
 	NewSteps    rolloutspec.Steps `json:"newSteps" doc:"the steps after edit: steps, as steps above"`
 	NewReplicas int               `json:"newReplicas" min:"0" max:"50" doc:"replicas after edit: replicas"`
@@ -37,28 +37,28 @@ func (EditScenario) Summary() string {
 
 func (EditScenario) Defaults() any {
 	return &EditParams{
-		Canary: runner.DefaultCanary(), Edit: EditSteps, NewReplicas: 6,
-		NewSteps: rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.Forever(), rolloutspec.SetWeight(100)},
+		CanaryParams: runner.DefaultCanaryParams(), Edit: EditSteps, NewReplicas: 6,
+		NewSteps: rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(100)},
 		Quiet:    scenario.Duration(10 * time.Second),
 	}
 }
 
 // Check rejects edits that change nothing or that the model does not support.
-func (p *EditParams) Check(on runner.Setting) error {
-	if err := p.Canary.Check(on); err != nil {
+func (p *EditParams) Check(on runner.Environment) error {
+	if err := p.CanaryParams.Check(on); err != nil {
 		return err
 	}
 	switch {
 	case p.Edit == EditSteps && p.NewSteps.String() == p.Steps.String():
-		return scenario.Refuse("newSteps", "are the same as steps")
+		return scenario.NewFieldError("newSteps", "are the same as steps")
 	case p.Edit == EditReplicas && p.NewReplicas == p.Replicas:
-		return scenario.Refuse("newReplicas", "are as many as replicas")
+		return scenario.NewFieldError("newReplicas", "are as many as replicas")
 	case p.Edit == EditReplicas && p.NewReplicas > 0 && p.NewReplicas < p.MinPodsPerReplicaSet:
-		return scenario.Refuse("newReplicas", "%d is less than minPodsPerReplicaSet", p.NewReplicas)
+		return scenario.NewFieldError("newReplicas", "%d is less than minPodsPerReplicaSet", p.NewReplicas)
 	case p.Edit == EditReplicas && p.DynamicStableScale:
-		return scenario.Refuse("dynamicStableScale", "does not go with edit: %s: both ReplicaSets would change their sizes at once", EditReplicas)
+		return scenario.NewFieldError("dynamicStableScale", "does not go with edit: %s: both ReplicaSets would change their sizes at once", EditReplicas)
 	case p.ScaleBack && p.Edit != EditReplicas:
-		return scenario.Refuse("scaleBack", "goes with edit: %s only", EditReplicas)
+		return scenario.NewFieldError("scaleBack", "goes with edit: %s only", EditReplicas)
 	case p.Edit == EditSteps && len(p.NewSteps) > 0:
 		return runner.CheckSteps("newSteps", p.NewSteps)
 	}
@@ -66,17 +66,17 @@ func (p *EditParams) Check(on runner.Setting) error {
 }
 
 // Plan simulates the update up to its first pause, the edit, and the remaining promotions.
-func (p *EditParams) Plan(on runner.Setting) *runner.Plan {
-	edit, steps, back := p.scaled(p.NewReplicas), p.Steps, runner.List{}
+func (p *EditParams) Plan(on runner.Environment) *runner.RolloutPlan {
+	edit, steps, back := p.scaleMoves(p.NewReplicas), p.Steps, runner.MoveList{}
 	if p.Edit == EditSteps {
-		edit, steps = runner.List{{Act: rollouts.ActSteps, Steps: p.NewSteps.Model()}}, p.NewSteps
+		edit, steps = runner.MoveList{{Act: rollouts.ActSteps, Steps: p.NewSteps.Model()}}, p.NewSteps
 	} else if p.ScaleBack {
-		back = p.scaled(p.Replicas)
+		back = p.scaleMoves(p.Replicas)
 	}
-	return runner.Listed(on, p.Spec(), p.Quiet, nil, p.ToPause(runner.V2), edit, runner.Promotions(steps), p.Gone(), back)
+	return runner.PlanFromMoves(on, p.Spec(), p.Quiet, nil, p.MovesToFirstPause(runner.V2), edit, runner.PromoteEachPause(steps), p.WaitForScaleDown(), back)
 }
 
 // scaleMoves returns moves that set spec.replicas and allow that many ready pods in both versions.
-func (p *EditParams) scaled(replicas int) runner.List {
-	return runner.List{rollouts.Scale(replicas), rollouts.Ready(runner.V1, replicas), rollouts.Ready(runner.V2, replicas)}
+func (p *EditParams) scaleMoves(replicas int) runner.MoveList {
+	return runner.MoveList{rollouts.Scale(replicas), rollouts.Ready(runner.V1, replicas), rollouts.Ready(runner.V2, replicas)}
 }

@@ -17,9 +17,9 @@ import (
 // Base implements the shared methods of scenarios whose parameters embed Params.
 type Base struct{ runner.Base }
 
-var guards = runner.Guards{{Name: runner.Overload, Is: runner.Overload}, {Name: runner.Missing, Is: runner.MissingPercent}, {Name: "nowhere", Is: runner.Nobody}}
+var defaultGuards = runner.GuardSet{{Name: runner.Overload, Metric: runner.Overload}, {Name: runner.Missing, Metric: runner.MissingPercent}, {Name: "nowhere", Metric: runner.NoReadyPodTraffic}}
 
-func (Base) Guards() map[string]string { return guards.Names() }
+func (Base) Guards() map[string]string { return defaultGuards.Descriptions() }
 
 // Params holds the parameters shared by the scenarios that are built on a Timeline.
 type Params struct {
@@ -38,7 +38,7 @@ type Params struct {
 func DefaultParams() Params {
 	return Params{
 		Replicas: 10, Routing: string(rollouts.RoutingServices),
-		Steps: rolloutspec.Steps{rolloutspec.SetWeight(50), rolloutspec.Forever()},
+		Steps: rolloutspec.Steps{rolloutspec.SetWeight(50), rolloutspec.PauseIndefinitely()},
 		Ramp:  scenario.Duration(500 * time.Millisecond), Quiet: scenario.Duration(10 * time.Second),
 	}
 }
@@ -47,7 +47,7 @@ func DefaultParams() Params {
 func (p *Params) Remarks() []string { return append(p.Steps.Notes(), p.Manifest.Remarks()...) }
 
 // Check rejects parameters that the controller would reject, before the run starts.
-func (p *Params) Check(runner.Setting) error {
+func (p *Params) Check(runner.Environment) error {
 	return cmp.Or(p.Steps.Check(), p.checkBasic())
 }
 
@@ -56,7 +56,7 @@ func (p *Params) Check(runner.Setting) error {
 func (p *Params) Model(abortDelay int) rollouts.Spec {
 	return rollouts.Spec{
 		Replicas: p.Replicas, MinPods: p.MinPodsPerReplicaSet, Steps: p.Steps.Model(), Routing: rollouts.Routing(p.Routing),
-		ScaleDownDelaySeconds: 1, AbortScaleDownDelaySeconds: runner.Set(abortDelay), DynamicStableScale: p.DynamicStableScale,
+		ScaleDownDelaySeconds: 1, AbortScaleDownDelaySeconds: runner.NilIfNegative(abortDelay), DynamicStableScale: p.DynamicStableScale,
 	}
 }
 
@@ -67,11 +67,11 @@ func (p *Params) checkBasic() error {
 		return nil
 	}
 	if p.DynamicStableScale {
-		return scenario.Refuse("dynamicStableScale", "does not go with routing: none, which always scales the stable ReplicaSet down")
+		return scenario.NewFieldError("dynamicStableScale", "does not go with routing: none, which always scales the stable ReplicaSet down")
 	}
 	for i, step := range p.Steps {
 		if step.SetCanaryScale != nil {
-			return scenario.Refuse(fmt.Sprintf("steps[%d].setCanaryScale", i), "does not go with routing: none, where pods are the weights")
+			return scenario.NewFieldError(fmt.Sprintf("steps[%d].setCanaryScale", i), "does not go with routing: none, where pods are the weights")
 		}
 	}
 	return nil

@@ -48,33 +48,33 @@ const phaseDeadline = "progress deadline"
 
 // Plan simulates the stalled update. It rejects a ready count above the canary's size in its first
 // step.
-func (p *ProgressParams) Plan(on runner.Setting) *runner.Plan {
+func (p *ProgressParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	spec := p.Model(progressAbortDelay)
 	spec.ProgressDeadlineSeconds, spec.ProgressDeadlineAbort = p.Deadline, p.DeadlineAbort
 	if p.Threshold != ThresholdNone {
 		spec.Threshold = &rollouts.Threshold{Type: rollouts.ThresholdType(p.Threshold), Value: p.Enough}
 	}
-	c := NewCourse(on.Rules, spec)
-	c.RefuseIf(p.Threshold == ThresholdPercent && p.Enough > 100, "enough", "%d %% is more than all pods", p.Enough)
-	c.RefuseIf(p.Ready > p.Replicas, "ready", "%d is more than the %d replicas", p.Ready, p.Replicas)
-	c.Turn(LegUpdate, rollouts.Deploy(runner.V2))
-	c.RefuseIf(p.Ready > c.Set(runner.V2).Size, "ready", "%d is more than the %d pods that v2 has in its first step", p.Ready, c.Set(runner.V2).Size)
+	c := NewTimeline(on.Rules, spec)
+	c.RejectIf(p.Threshold == ThresholdPercent && p.Enough > 100, "enough", "%d %% is more than all pods", p.Enough)
+	c.RejectIf(p.Ready > p.Replicas, "ready", "%d is more than the %d replicas", p.Ready, p.Replicas)
+	c.AddPhase(PhaseUpdate, rollouts.Deploy(runner.V2))
+	c.RejectIf(p.Ready > c.ReplicaSetOf(runner.V2).Size, "ready", "%d is more than the %d pods that v2 has in its first step", p.Ready, c.ReplicaSetOf(runner.V2).Size)
 	if p.Ready > 0 {
-		c.Ramp("some pods of v2 become ready", runner.V2, p.Ready)
+		c.RampUp("some pods of v2 become ready", runner.V2, p.Ready)
 	}
 	if c.Machine.Status().Paused {
-		c.Turn("promote past the pause", rollouts.Do(rollouts.ActPromote))
+		c.AddPhase("promote past the pause", rollouts.Do(rollouts.ActPromote))
 	}
 	if seconds, ok := c.Machine.NextTimeout(); ok {
-		c.Turn(phaseDeadline, rollouts.Elapse(seconds))
+		c.AddPhase(phaseDeadline, rollouts.Elapse(seconds))
 	}
 	if c.Machine.Status().Abort {
-		c.Wait("abort delay")
+		c.WaitForScaleDown("abort delay")
 	} else {
-		c.Ramp("the others become ready", runner.V2, 0)
+		c.RampUp("the others become ready", runner.V2, 0)
 	}
-	return p.Planned(c, func(p *runner.Plan, out *judge.Prediction) {
-		out.Claims = append(out.Claims, p.Told("abort-events", rollouts.RuleDeadlineAbort, rollouts.RuleBranchC), deadlineClaim(p))
+	return p.BuildPlan(c, func(p *runner.RolloutPlan, out *judge.Prediction) {
+		out.Claims = append(out.Claims, p.AbortEventsClaim("abort-events", rollouts.RuleDeadlineAbort, rollouts.RuleBranchC), deadlineClaim(p))
 	})
 }
 
@@ -83,17 +83,17 @@ func (p *ProgressParams) Plan(on runner.Setting) *runner.Plan {
 const maxDeadlineLag = 10 * time.Second
 
 // deadlineClaim claims when the Rollout becomes Degraded, or that it never does.
-func deadlineClaim(p *runner.Plan) judge.Claim {
+func deadlineClaim(p *runner.RolloutPlan) judge.Claim {
 	rules := []rollouts.Rule{rollouts.RuleTimedOut, rollouts.RuleProgressing, rollouts.RulePhase}
-	degraded := judge.Cond{Series: runner.Phase, Op: judge.Equal, Value: series.Text(rollouts.PhaseDegraded)}
-	leg, ok := p.Leg(phaseDeadline)
-	if !ok || leg.Final().Phase != rollouts.PhaseDegraded {
+	degraded := judge.Cond{Series: runner.SeriesPhase, Op: judge.Equal, Value: series.Text(rollouts.PhaseDegraded)}
+	phase, ok := p.PhaseByTitle(phaseDeadline)
+	if !ok || phase.Final().Phase != rollouts.PhaseDegraded {
 		degraded.Op = judge.NotEqual
-		return p.Claim("never-degraded", "the phase is never Degraded", judge.Always{Cond: degraded, Window: p.Drilled()}, rules...)
+		return p.NewClaim("never-degraded", "the phase is never Degraded", judge.Always{Cond: degraded, Window: p.DrillWindow()}, rules...)
 	}
 	wait := time.Duration(p.Spec.ProgressDeadlineSeconds) * time.Second
-	return p.Claim("deadline", fmt.Sprintf("the phase is Degraded %s after the last progress", wait), judge.Within{
-		From: runner.Is(runner.Available(runner.V2), judge.GreaterEqual, leg.Start.Available[runner.V2]), To: degraded,
-		Min: wait - time.Second, Max: wait + maxDeadlineLag, Window: series.Window{From: LegUpdate, To: phaseDeadline},
+	return p.NewClaim("deadline", fmt.Sprintf("the phase is Degraded %s after the last progress", wait), judge.Within{
+		From: runner.NewCondition(runner.AvailableSeries(runner.V2), judge.GreaterEqual, phase.Start.Available[runner.V2]), To: degraded,
+		Min: wait - time.Second, Max: wait + maxDeadlineLag, Window: series.Window{From: PhaseUpdate, To: phaseDeadline},
 	}, rules...)
 }

@@ -24,7 +24,7 @@ const (
 )
 
 // promoteCommands maps each value of PromoteParams.Command to its model action.
-var promoteCommands = map[string]rollouts.Act{
+var promoteCommands = map[string]rollouts.MoveKind{
 	"promote": rollouts.ActPromote, "promote-full": rollouts.ActPromoteFull, "skip-step": rollouts.ActSkipStep, "skip-all": rollouts.ActSkipAll,
 }
 
@@ -40,42 +40,42 @@ func (PromoteScenario) Summary() string {
 
 func (PromoteScenario) Defaults() any {
 	p := &PromoteParams{Params: DefaultParams(), Command: "promote", When: PromoteWhilePaused, AbortDelay: 5}
-	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.Forever(), rolloutspec.SetWeight(60), rolloutspec.Forever()}
+	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(60), rolloutspec.PauseIndefinitely()}
 	return p
 }
 
 // Plan simulates the promotion. It rejects steps that never reach the state that When requires.
-func (p *PromoteParams) Plan(on runner.Setting) *runner.Plan {
-	c := NewCourse(on.Rules, p.Model(p.AbortDelay))
-	c.RefuseIf(p.Replicas < 1, "replicas", "expected at least 1: without pods there is nothing to promote")
-	c.RefuseIf(len(p.Steps) == 0, "steps", "expected at least one: without steps an update promotes itself")
-	c.Turn(LegUpdate, rollouts.Deploy(runner.V2))
+func (p *PromoteParams) Plan(on runner.Environment) *runner.RolloutPlan {
+	c := NewTimeline(on.Rules, p.Model(p.AbortDelay))
+	c.RejectIf(p.Replicas < 1, "replicas", "expected at least 1: without pods there is nothing to promote")
+	c.RejectIf(len(p.Steps) == 0, "steps", "expected at least one: without steps an update promotes itself")
+	c.AddPhase(PhaseUpdate, rollouts.Deploy(runner.V2))
 	if p.When != PromoteWithoutPods {
-		c.Ramp(LegGrow, runner.V2, 0)
-		c.RefuseIf(!c.Machine.Status().Paused, "steps", "%s has no pause without end to send the command in or after", p.Steps)
+		c.RampUp(PhaseV2Ready, runner.V2, 0)
+		c.RejectIf(!c.Machine.Status().Paused, "steps", "%s has no pause without end to send the command in or after", p.Steps)
 	}
 	switch p.When {
 	case PromoteWhileScaling:
-		c.Turn("promote past the pause", rollouts.Do(rollouts.ActPromote))
-		rs := c.Set(runner.V2)
-		c.RefuseIf(rs.Size < rs.Available+2, "when", "scaling wants a step after the first pause that adds two pods at least; with %s and %d replicas it adds %d", p.Steps, p.Replicas, rs.Size-rs.Available)
-		c.Turn("one more pod of v2 becomes ready", rollouts.Ready(runner.V2, rs.Available+1))
+		c.AddPhase("promote past the pause", rollouts.Do(rollouts.ActPromote))
+		rs := c.ReplicaSetOf(runner.V2)
+		c.RejectIf(rs.Size < rs.Available+2, "when", "scaling wants a step after the first pause that adds two pods at least; with %s and %d replicas it adds %d", p.Steps, p.Replicas, rs.Size-rs.Available)
+		c.AddPhase("one more pod of v2 becomes ready", rollouts.Ready(runner.V2, rs.Available+1))
 	case PromoteWhileAborted:
-		c.Turn("abort", rollouts.Do(rollouts.ActAbort))
+		c.AddPhase("abort", rollouts.Do(rollouts.ActAbort))
 	}
-	c.Turn("the command", rollouts.Do(promoteCommands[p.Command]))
-	c.Heal("v1 becomes ready after the command", runner.V1)
+	c.AddPhase("the command", rollouts.Do(promoteCommands[p.Command]))
+	c.RampUpIfMissing("v1 becomes ready after the command", runner.V1)
 	if c.Machine.Status().Abort {
-		c.Wait("abort delay")
+		c.WaitForScaleDown("abort delay")
 	} else {
-		c.Ramp("v2 becomes ready after the command", runner.V2, 0)
+		c.RampUp("v2 becomes ready after the command", runner.V2, 0)
 	}
-	return p.Planned(c, addPromoteClaims)
+	return p.BuildPlan(c, addPromoteClaims)
 }
 
-func addPromoteClaims(p *runner.Plan, out *judge.Prediction) {
-	if !p.Basic() {
-		out.Claims = append(out.Claims, p.Claim("exposure", "the greatest canary weight while v2 lacks pods of its full size, and how many were available when it came",
-			p.Exposure(runner.V2), rollouts.RuleBranchE, rollouts.RuleBranchF1, rollouts.RuleBranchF2, rollouts.RuleStableGuard, rollouts.RuleSubsetGuard))
+func addPromoteClaims(p *runner.RolloutPlan, out *judge.Prediction) {
+	if !p.IsBasicCanary() {
+		out.Claims = append(out.Claims, p.NewClaim("exposure", "the greatest canary weight while v2 lacks pods of its full size, and how many were available when it came",
+			p.ExposureCheck(runner.V2), rollouts.RuleBranchE, rollouts.RuleBranchF1, rollouts.RuleBranchF2, rollouts.RuleStableGuard, rollouts.RuleSubsetGuard))
 	}
 }

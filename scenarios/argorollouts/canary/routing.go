@@ -11,11 +11,11 @@ import (
 
 // RoutingParams holds the parameters of canary-routing.
 type RoutingParams struct {
-	runner.Canary
+	runner.CanaryParams
 	Routes          string            `json:"routes" enum:"listed,omitted" doc:"whether the Rollout lists its route, or omits it: the VirtualService then has one route only, with a name"`
 	VirtualServices int               `json:"virtualServices" min:"1" max:"2" doc:"how many VirtualServices the Rollout names"`
 	Header          string            `json:"header" enum:"none,first,scaled,removed" doc:"a managed route by setHeaderRoute: none; as the first step; after a setCanaryScale of one pod, with a pause behind it; and removed again by a step after that pause"`
-	Course          string            `json:"course" enum:"promoted,third,edited,canary-lost,degraded" doc:"what happens at the first pause: promotions; v3 comes; somebody edits the VirtualService's weight; no pod of v2 is available for a moment. Or v2 begins while a pod of v1 is missing"`
+	Variant         string            `json:"course" enum:"promoted,third,edited,canary-lost,degraded" doc:"what happens at the first pause: promotions; v3 comes; somebody edits the VirtualService's weight; no pod of v2 is available for a moment. Or v2 begins while a pod of v1 is missing"`
 	Weight          int               `json:"weight" min:"0" max:"100" doc:"what course: edited writes"`
 	Quiet           scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 }
@@ -51,28 +51,28 @@ func (RoutingScenario) Summary() string {
 }
 
 func (RoutingScenario) Defaults() any {
-	c := runner.DefaultCanary()
+	c := runner.DefaultCanaryParams()
 	c.Replicas = 4
-	return &RoutingParams{Canary: c, Routes: "listed", VirtualServices: 1, Header: HeaderRouteNone, Course: RoutingPromoted, Weight: 90, Quiet: scenario.Duration(10 * time.Second)}
+	return &RoutingParams{CanaryParams: c, Routes: "listed", VirtualServices: 1, Header: HeaderRouteNone, Variant: RoutingPromoted, Weight: 90, Quiet: scenario.Duration(10 * time.Second)}
 }
 
 // Check rejects combinations that the built-in manifests do not cover, and edits that change
 // nothing.
-func (p *RoutingParams) Check(on runner.Setting) error {
-	if err := p.Canary.Check(on); err != nil {
+func (p *RoutingParams) Check(on runner.Environment) error {
+	if err := p.CanaryParams.Check(on); err != nil {
 		return err
 	}
 	switch {
 	case p.Routing != string(rollouts.RoutingServices):
-		return scenario.Refuse("routing", "this scenario knows %s only", rollouts.RoutingServices)
+		return scenario.NewFieldError("routing", "this scenario knows %s only", rollouts.RoutingServices)
 	case p.DynamicStableScale:
-		return scenario.Refuse("dynamicStableScale", "this scenario is about routes")
+		return scenario.NewFieldError("dynamicStableScale", "this scenario is about routes")
 	case p.Routes == RoutesOmitted && p.VirtualServices > 1:
-		return scenario.Refuse("virtualServices", "go with routes: listed only")
-	case p.Course == RoutingWeightEdited && p.Header != HeaderRouteNone:
-		return scenario.Refuse("header", "goes with other courses than %s", RoutingWeightEdited)
-	case p.Course == RoutingWeightEdited && (p.Routes == RoutesOmitted || p.Weight == *p.Steps[0].SetWeight):
-		return scenario.Refuse("weight", "course %s needs a listed route and another weight than the first step's", RoutingWeightEdited)
+		return scenario.NewFieldError("virtualServices", "go with routes: listed only")
+	case p.Variant == RoutingWeightEdited && p.Header != HeaderRouteNone:
+		return scenario.NewFieldError("header", "goes with other courses than %s", RoutingWeightEdited)
+	case p.Variant == RoutingWeightEdited && (p.Routes == RoutesOmitted || p.Weight == *p.Steps[0].SetWeight):
+		return scenario.NewFieldError("weight", "course %s needs a listed route and another weight than the first step's", RoutingWeightEdited)
 	}
 	return nil
 }
@@ -80,49 +80,49 @@ func (p *RoutingParams) Check(on runner.Setting) error {
 // steps returns the Rollout's steps, including any header route, and one promotion for each pause.
 // A setCanaryScale stays in effect until the next one. The scale to one pod is therefore followed
 // by a scale to the first weight, and then by matchTrafficWeight.
-func (p *RoutingParams) steps() ([]rollouts.Step, runner.List) {
-	given, promotions, header := p.Steps.Model(), runner.Promotions(p.Steps), rollouts.Step{Header: rollouts.HeaderSet}
-	before := []rollouts.Step{rollouts.ScaleTo(1), header, rollouts.PauseForever()}
+func (p *RoutingParams) steps() ([]rollouts.CanaryStep, runner.MoveList) {
+	given, promotions, header := p.Steps.Model(), runner.PromoteEachPause(p.Steps), rollouts.CanaryStep{Header: rollouts.HeaderSet}
+	before := []rollouts.CanaryStep{rollouts.ScaleTo(1), header, rollouts.PauseForever()}
 	switch p.Header {
 	case HeaderRouteNone:
 		return given, promotions
 	case HeaderRouteFirst:
 		return slices.Insert(given, 0, header), promotions
 	case HeaderRouteRemoved:
-		before = append(before, rollouts.Step{Header: rollouts.HeaderRemoved})
+		before = append(before, rollouts.CanaryStep{Header: rollouts.HeaderRemoved})
 	}
 	before = append(before, rollouts.ScaleToWeight(*given[0].SetWeight), given[0], rollouts.ScaleMatchWeight())
 	return append(before, given[1:]...), append(promotions, rollouts.Do(rollouts.ActPromote))
 }
 
 // Plan simulates the moves of the selected variant.
-func (p *RoutingParams) Plan(on runner.Setting) *runner.Plan {
-	var drill, promotions runner.List
+func (p *RoutingParams) Plan(on runner.Environment) *runner.RolloutPlan {
+	var drill, promotions runner.MoveList
 	spec := p.Spec()
 	spec.Steps, promotions = p.steps()
 	spec.RoutesOmitted, spec.SecondService = p.Routes == RoutesOmitted, p.VirtualServices > 1
-	switch p.Course {
+	switch p.Variant {
 	case RoutingPromoted:
-		drill = p.toPause(runner.V2)
+		drill = p.movesToFirstPause(runner.V2)
 	case RoutingThirdVersion:
-		drill = slices.Concat(p.toPause(runner.V2), p.toPause(runner.V3))
+		drill = slices.Concat(p.movesToFirstPause(runner.V2), p.movesToFirstPause(runner.V3))
 	case RoutingWeightEdited:
-		drill = append(p.toPause(runner.V2), rollouts.Move{Act: rollouts.ActWeight, Count: p.Weight})
+		drill = append(p.movesToFirstPause(runner.V2), rollouts.RolloutMove{Act: rollouts.ActWeight, Count: p.Weight})
 	case RoutingCanaryLost:
-		drill = append(p.toPause(runner.V2), rollouts.Ready(runner.V2, 0), rollouts.Ready(runner.V2, p.Replicas))
+		drill = append(p.movesToFirstPause(runner.V2), rollouts.Ready(runner.V2, 0), rollouts.Ready(runner.V2, p.Replicas))
 	case RoutingStableDegraded:
-		drill = slices.Concat(runner.List{rollouts.Ready(runner.V1, p.Replicas-1)}, p.toPause(runner.V2), runner.List{rollouts.Ready(runner.V1, p.Replicas)})
+		drill = slices.Concat(runner.MoveList{rollouts.Ready(runner.V1, p.Replicas-1)}, p.movesToFirstPause(runner.V2), runner.MoveList{rollouts.Ready(runner.V1, p.Replicas)})
 	}
-	return runner.Listed(on, spec, p.Quiet, nil, drill, promotions, p.Gone())
+	return runner.PlanFromMoves(on, spec, p.Quiet, nil, drill, promotions, p.WaitForScaleDown())
 }
 
 // movesToFirstPause returns moves that deploy version and make its first pods ready one by one.
 // Pods created later become ready immediately.
-func (p *RoutingParams) toPause(version string) runner.List {
-	first := p.First(p.Steps)
+func (p *RoutingParams) movesToFirstPause(version string) runner.MoveList {
+	first := p.FirstStepPods(p.Steps)
 	if p.Header == HeaderRouteScaled || p.Header == HeaderRouteRemoved {
 		first = 1
 	}
-	out := append(runner.List{rollouts.Deploy(version)}, runner.OneByOne(version, 0, first)...)
+	out := append(runner.MoveList{rollouts.Deploy(version)}, runner.ReadyOneByOne(version, 0, first)...)
 	return append(out, rollouts.Ready(version, p.Replicas))
 }

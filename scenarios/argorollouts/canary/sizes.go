@@ -29,23 +29,23 @@ func (SizesScenario) Summary() string {
 func (SizesScenario) Defaults() any {
 	p := &SizesParams{Params: DefaultParams(), MaxSurge: -1, MaxUnavailable: -1}
 	p.MinPodsPerReplicaSet = 2
-	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(5), rolloutspec.Forever(), rolloutspec.SetWeight(50), rolloutspec.Forever()}
+	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(5), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(50), rolloutspec.PauseIndefinitely()}
 	return p
 }
 
 // Plan simulates all steps. It promotes each indefinite pause once that step's pods are ready.
-func (p *SizesParams) Plan(on runner.Setting) *runner.Plan {
+func (p *SizesParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	spec := p.Model(-1)
-	spec.MaxSurge, spec.MaxUnavailable = runner.Set(p.MaxSurge), runner.Set(p.MaxUnavailable)
-	c := NewCourse(on.Rules, spec)
-	c.RefuseIf(p.MaxSurge == 0 && p.MaxUnavailable == 0, "maxUnavailable", "is 0 and so is maxSurge: Argo Rollouts refuses the two together (pkg/apis/rollouts/validation/validation.go, v1.8.2)")
-	c.Update()
+	spec.MaxSurge, spec.MaxUnavailable = runner.NilIfNegative(p.MaxSurge), runner.NilIfNegative(p.MaxUnavailable)
+	c := NewTimeline(on.Rules, spec)
+	c.RejectIf(p.MaxSurge == 0 && p.MaxUnavailable == 0, "maxUnavailable", "is 0 and so is maxSurge: Argo Rollouts refuses the two together (pkg/apis/rollouts/validation/validation.go, v1.8.2)")
+	c.UpdateToV2()
 	for range p.Steps {
 		if s := c.Machine.Status(); s.Paused && s.Index < len(p.Steps) {
-			c.Turn(fmt.Sprintf("promote past step %d", s.Index+1), rollouts.Do(rollouts.ActPromote))
-			c.Ramp(fmt.Sprintf("v2 becomes ready after step %d", s.Index+1), runner.V2, 0)
+			c.AddPhase(fmt.Sprintf("promote past step %d", s.Index+1), rollouts.Do(rollouts.ActPromote))
+			c.RampUp(fmt.Sprintf("v2 becomes ready after step %d", s.Index+1), runner.V2, 0)
 		}
 	}
-	c.RefuseIf(c.Machine.Missing(runner.V2), "steps", "with %s and %d replicas the update does not come to rest", p.Steps, p.Replicas)
-	return p.Planned(c, nil)
+	c.RejectIf(c.Machine.HasUnavailablePods(runner.V2), "steps", "with %s and %d replicas the update does not come to rest", p.Steps, p.Replicas)
+	return p.BuildPlan(c, nil)
 }

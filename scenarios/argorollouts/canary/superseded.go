@@ -11,8 +11,8 @@ import (
 
 // SupersededParams holds the parameters of canary-superseded.
 type SupersededParams struct {
-	runner.Canary
-	Course         string            `json:"course" enum:"third,third-then-second,third-then-first,back-to-first,back-to-older,degraded" doc:"what comes while v2 is paused: v3; v3, and after its promotion v2 or v1 again; or v1 again. Or v2 is promoted, and v1 comes again while v3 is paused. Or nothing, and v2 begins with the pods missing"`
+	runner.CanaryParams
+	Variant        string            `json:"course" enum:"third,third-then-second,third-then-first,back-to-first,back-to-older,degraded" doc:"what comes while v2 is paused: v3; v3, and after its promotion v2 or v1 again; or v1 again. Or v2 is promoted, and v1 comes again while v3 is paused. Or nothing, and v2 begins with the pods missing"`
 	MissingPods    int               `json:"missingPods" min:"0" max:"50" doc:"pods of v1 that are not available when that comes; they are back when its own first pods are"`
 	RollbackWindow int               `json:"rollbackWindow" min:"0" max:"100" unset:"0" doc:"rollbackWindow.revisions; 0 leaves rollbackWindow unset"`
 	Quiet          scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
@@ -39,72 +39,72 @@ func (SupersededScenario) Summary() string {
 }
 
 func (SupersededScenario) Defaults() any {
-	return &SupersededParams{Canary: runner.DefaultCanary(), Course: SupersededByV3, Quiet: scenario.Duration(10 * time.Second)}
+	return &SupersededParams{CanaryParams: runner.DefaultCanaryParams(), Variant: SupersededByV3, Quiet: scenario.Duration(10 * time.Second)}
 }
 
 // Check rejects parameters that make no sense for the selected variant.
-func (p *SupersededParams) Check(on runner.Setting) error {
-	if err := p.Canary.Check(on); err != nil {
+func (p *SupersededParams) Check(on runner.Environment) error {
+	if err := p.CanaryParams.Check(on); err != nil {
 		return err
 	}
 	switch {
 	case p.MissingPods > p.Replicas:
-		return scenario.Refuse("missingPods", "%d is more than the %d replicas", p.MissingPods, p.Replicas)
-	case p.MissingPods > 0 && p.Course == SupersededByOlder:
-		return scenario.Refuse("missingPods", "course %s has no pods of v1 to miss", SupersededByOlder)
-	case p.MissingPods == 0 && p.Course == SupersededStableDegraded:
-		return scenario.Refuse("missingPods", "course %s needs some", SupersededStableDegraded)
+		return scenario.NewFieldError("missingPods", "%d is more than the %d replicas", p.MissingPods, p.Replicas)
+	case p.MissingPods > 0 && p.Variant == SupersededByOlder:
+		return scenario.NewFieldError("missingPods", "course %s has no pods of v1 to miss", SupersededByOlder)
+	case p.MissingPods == 0 && p.Variant == SupersededStableDegraded:
+		return scenario.NewFieldError("missingPods", "course %s needs some", SupersededStableDegraded)
 	case p.MissingPods > 0 && p.DynamicStableScale:
-		return scenario.Refuse("missingPods", "does not go with dynamicStableScale: the stable ReplicaSet changes its size meanwhile")
+		return scenario.NewFieldError("missingPods", "does not go with dynamicStableScale: the stable ReplicaSet changes its size meanwhile")
 	}
 	return nil
 }
 
 // Plan simulates the moves of the selected variant.
-func (p *SupersededParams) Plan(on runner.Setting) *runner.Plan {
-	var setUp, drill runner.List
+func (p *SupersededParams) Plan(on runner.Environment) *runner.RolloutPlan {
+	var setUp, drill runner.MoveList
 	spec := p.Spec()
 	spec.WindowRevisions = p.RollbackWindow
-	switch p.Course {
+	switch p.Variant {
 	case SupersededStableDegraded:
-		drill = slices.Concat(p.missing(p.MissingPods), p.ToPause(runner.V2), p.missing(0), runner.Promotions(p.Steps))
+		drill = slices.Concat(p.missingPodMoves(p.MissingPods), p.MovesToFirstPause(runner.V2), p.missingPodMoves(0), runner.PromoteEachPause(p.Steps))
 	case SupersededByStable:
-		drill = slices.Concat(p.ToPause(runner.V2), p.missing(p.MissingPods), p.back(), p.missing(0))
+		drill = slices.Concat(p.MovesToFirstPause(runner.V2), p.missingPodMoves(p.MissingPods), p.revertMoves(), p.missingPodMoves(0))
 	case SupersededByOlder:
-		setUp = slices.Concat(p.ToPause(runner.V2), runner.Promotions(p.Steps), p.Gone(), runner.List{rollouts.Elapse(rollouts.Apart)})
-		drill = slices.Concat(p.ToPause(runner.V3), p.again(runner.V1))
+		setUp = slices.Concat(p.MovesToFirstPause(runner.V2), runner.PromoteEachPause(p.Steps), p.WaitForScaleDown(), runner.MoveList{rollouts.Elapse(rollouts.CreationGapSeconds)})
+		drill = slices.Concat(p.MovesToFirstPause(runner.V3), p.redeployMoves(runner.V1))
 	default:
-		drill = slices.Concat(p.ToPause(runner.V2), runner.List{rollouts.Elapse(rollouts.Apart)}, p.missing(p.MissingPods),
-			p.ToPause(runner.V3), p.missing(0), runner.Promotions(p.Steps))
+		drill = slices.Concat(p.MovesToFirstPause(runner.V2), runner.MoveList{rollouts.Elapse(rollouts.CreationGapSeconds)}, p.missingPodMoves(p.MissingPods),
+			p.MovesToFirstPause(runner.V3), p.missingPodMoves(0), runner.PromoteEachPause(p.Steps))
 	}
-	drill = append(drill, p.Gone()...)
-	if version, again := map[string]string{SupersededByV3ThenV2: runner.V2, SupersededByV3ThenV1: runner.V1}[p.Course]; again {
-		drill = slices.Concat(drill, p.again(version), p.Gone())
+	drill = append(drill, p.WaitForScaleDown()...)
+	if version, again := map[string]string{SupersededByV3ThenV2: runner.V2, SupersededByV3ThenV1: runner.V1}[p.Variant]; again {
+		drill = slices.Concat(drill, p.redeployMoves(version), p.WaitForScaleDown())
 	}
-	return runner.Listed(on, spec, p.Quiet, setUp, drill)
+	return runner.PlanFromMoves(on, spec, p.Quiet, setUp, drill)
 }
 
 // redeployMoves returns moves that redeploy and promote a version that has been scaled to zero.
-func (p *SupersededParams) again(version string) runner.List {
-	return slices.Concat(runner.List{rollouts.Ready(version, 0), rollouts.Deploy(version)}, runner.OneByOne(version, 0, p.Replicas), runner.Promotions(p.Steps))
+func (p *SupersededParams) redeployMoves(version string) runner.MoveList {
+	return slices.Concat(runner.MoveList{rollouts.Ready(version, 0), rollouts.Deploy(version)}, runner.ReadyOneByOne(version, 0, p.Replicas), runner.PromoteEachPause(p.Steps))
 }
 
 // revertMoves returns moves that redeploy v1. Pods that dynamicStableScale had removed from v1
 // become ready one by one.
-func (p *SupersededParams) back() runner.List {
-	out := runner.List{rollouts.Deploy(runner.V1)}
+func (p *SupersededParams) revertMoves() runner.MoveList {
+	out := runner.MoveList{rollouts.Deploy(runner.V1)}
 	if !p.DynamicStableScale {
 		return out
 	}
-	left := rollouts.ShareOf(p.Replicas, 100-*p.Steps[0].SetWeight, 100)
-	return slices.Concat(runner.List{rollouts.Ready(runner.V1, left)}, out, runner.OneByOne(runner.V1, left, p.Replicas))
+	left := rollouts.ReplicasForWeight(p.Replicas, 100-*p.Steps[0].SetWeight, 100)
+	return slices.Concat(runner.MoveList{rollouts.Ready(runner.V1, left)}, out, runner.ReadyOneByOne(runner.V1, left, p.Replicas))
 }
 
 // missingPodMoves returns a move that leaves the given number of v1 pods unready; 0 restores all.
 // It returns nil if MissingPods is 0.
-func (p *SupersededParams) missing(pods int) runner.List {
+func (p *SupersededParams) missingPodMoves(pods int) runner.MoveList {
 	if p.MissingPods == 0 {
 		return nil
 	}
-	return runner.List{rollouts.Ready(runner.V1, p.Replicas-pods)}
+	return runner.MoveList{rollouts.Ready(runner.V1, p.Replicas-pods)}
 }

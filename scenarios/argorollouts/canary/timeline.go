@@ -9,80 +9,80 @@ import (
 
 // Titles of the first two phases of an update.
 const (
-	LegUpdate = "update to v2"
-	LegGrow   = "v2 becomes ready"
+	PhaseUpdate  = "update to v2"
+	PhaseV2Ready = "v2 becomes ready"
 )
 
 // Timeline builds a run phase by phase on the controller model, so that each phase can depend on
 // the state after the previous one. Phase titles must be unique.
-type Course struct {
-	*rollouts.Player
-	refused error
+type Timeline struct {
+	*rollouts.Simulator
+	validationErr error
 }
 
 // NewTimeline returns a timeline in which v1 is deployed and ready.
-func NewCourse(rules rollouts.Rules, spec rollouts.Spec) *Course {
-	return &Course{Player: rollouts.Ramped(rules, spec)}
+func NewTimeline(rules rollouts.Rules, spec rollouts.Spec) *Timeline {
+	return &Timeline{Simulator: rollouts.NewDeployedSimulator(rules, spec)}
 }
 
 // AddPhase adds a phase with the given moves. If they complete a promotion, the phase also includes
 // the scale-down of the old ReplicaSet.
-func (c *Course) Turn(title string, moves ...rollouts.Move) {
-	c.Leg(title, moves...)
-	for c.Look(); c.Machine.Status().FullyPromoted() && c.Delay(); {
+func (c *Timeline) AddPhase(title string, moves ...rollouts.RolloutMove) {
+	c.StartPhase(title, moves...)
+	for c.EnsurePhaseRecorded(); c.Machine.Status().FullyPromoted() && c.ElapseScaleDownDelay(); {
 	}
 }
 
 // UpdateToV2 deploys v2 and makes its pods ready.
-func (c *Course) Update() {
-	c.Turn(LegUpdate, rollouts.Deploy(runner.V2))
-	c.Ramp(LegGrow, runner.V2, 0)
+func (c *Timeline) UpdateToV2() {
+	c.AddPhase(PhaseUpdate, rollouts.Deploy(runner.V2))
+	c.RampUp(PhaseV2Ready, runner.V2, 0)
 }
 
 // RampUp adds a phase that makes pods of version ready one by one, up to pods, or all if pods is 0.
 // Timed pauses elapse along the way.
-func (c *Course) Ramp(title, version string, pods int) {
-	c.Leg(title)
-	c.Grow(version, pods)
-	c.Turn(title)
+func (c *Timeline) RampUp(title, version string, pods int) {
+	c.StartPhase(title)
+	c.ReadyOneByOne(version, pods)
+	c.AddPhase(title)
 }
 
 // RampUpIfMissing calls RampUp for all pods if version has any unready pod.
-func (c *Course) Heal(title, version string) {
-	if c.Machine.Missing(version) {
-		c.Ramp(title, version, 0)
+func (c *Timeline) RampUpIfMissing(title, version string) {
+	if c.Machine.HasUnavailablePods(version) {
+		c.RampUp(title, version, 0)
 	}
 }
 
 // WaitForScaleDown adds a phase that waits for the next scale-down deadline, if there is one.
-func (c *Course) Wait(title string) {
-	c.Leg(title)
-	c.Delay()
+func (c *Timeline) WaitForScaleDown(title string) {
+	c.StartPhase(title)
+	c.ElapseScaleDownDelay()
 }
 
 // ReplicaSetOf returns the simulated ReplicaSet of version.
-func (c *Course) Set(version string) rollouts.ReplicaSet {
+func (c *Timeline) ReplicaSetOf(version string) rollouts.ReplicaSet {
 	rs, _ := c.Machine.ReplicaSet(version)
 	return rs
 }
 
 // RejectIf records a validation error for field if the condition holds. Only the first error is
 // kept.
-func (c *Course) RefuseIf(so bool, field, format string, args ...any) {
-	if so && c.refused == nil {
-		c.refused = scenario.Refuse(field, format, args...)
+func (c *Timeline) RejectIf(condition bool, field, format string, args ...any) {
+	if condition && c.validationErr == nil {
+		c.validationErr = scenario.NewFieldError(field, format, args...)
 	}
 }
 
 // BuildPlan converts a timeline to a plan with the common canary claims. The callback, if not nil,
 // adds the scenario's own claims.
-func (p *Params) Planned(c *Course, own func(*runner.Plan, *judge.Prediction)) *runner.Plan {
-	plan := runner.NewPlan(c.Play(), p.Quiet)
-	plan.Ramp, plan.Guards, plan.Refused, plan.Rules = p.Ramp.Std(), guards, c.refused, c.Machine.Rules()
-	plan.Ask = func(out *judge.Prediction) {
-		out.Claims, out.Definitions = claims(plan), append(out.Definitions, definitions(plan)...)
-		if own != nil {
-			own(plan, out)
+func (p *Params) BuildPlan(c *Timeline, addClaims func(*runner.RolloutPlan, *judge.Prediction)) *runner.RolloutPlan {
+	plan := runner.NewPlan(c.Result(), p.Quiet)
+	plan.Ramp, plan.Guards, plan.ValidationErr, plan.Rules = p.Ramp.Std(), defaultGuards, c.validationErr, c.Machine.Rules()
+	plan.AddClaims = func(out *judge.Prediction) {
+		out.Claims, out.Definitions = commonClaims(plan), append(out.Definitions, definitions(plan)...)
+		if addClaims != nil {
+			addClaims(plan, out)
 		}
 	}
 	return plan

@@ -14,41 +14,41 @@ import (
 // detectCommand returns the kubectl plugin command, if any, that explains the change between two
 // states of a Rollout, and the path of the field it wrote. A command changes only its own status
 // field. The controller writes the same fields, but always changes others in the same write.
-func command(was, next *v1alpha1.Rollout, body json.RawMessage) (move rollout.Move, path []string, ok bool) {
+func detectCommand(was, next *v1alpha1.Rollout, body json.RawMessage) (move rollout.ScriptMove, path []string, ok bool) {
 	a, b := was.Status.DeepCopy(), next.Status.DeepCopy()
 	word := ""
 	switch {
 	case !a.Abort && b.Abort:
-		word, a.Abort, path = rollout.Abort, true, []string{"status", "abort"}
+		word, a.Abort, path = rollout.MoveAbort, true, []string{"status", "abort"}
 	// the controller removes the field instead of writing false
 	case a.Abort && !b.Abort && strings.Contains(compact(body), `"abort":false`):
-		word, a.Abort, path = rollout.Retry, false, []string{"status", "abort"}
+		word, a.Abort, path = rollout.MoveRetry, false, []string{"status", "abort"}
 	case !a.PromoteFull && b.PromoteFull:
-		word, a.PromoteFull, path = rollout.PromoteFull, true, []string{"status", "promoteFull"}
+		word, a.PromoteFull, path = rollout.MovePromoteFull, true, []string{"status", "promoteFull"}
 	case len(a.PauseConditions) > 0 && len(b.PauseConditions) == 0:
-		word, a.PauseConditions = rollout.Promote, nil
+		word, a.PauseConditions = rollout.MovePromote, nil
 	case a.CurrentStepIndex != nil && b.CurrentStepIndex != nil && *b.CurrentStepIndex > *a.CurrentStepIndex:
 		path = []string{"status", "currentStepIndex"}
-		word = skipped(was, *b.CurrentStepIndex, others(body, path...))
+		word = skipCommand(was, *b.CurrentStepIndex, writtenByOtherManager(body, path...))
 		a.CurrentStepIndex = b.CurrentStepIndex
 	}
 	if len(b.PauseConditions) == 0 {
 		b.PauseConditions = a.PauseConditions // treat nil and empty as equal
 	}
-	return rollout.Move{Word: word}, path, word != "" && equality.Semantic.DeepEqual(a, b)
+	return rollout.ScriptMove{Keyword: word}, path, word != "" && equality.Semantic.DeepEqual(a, b)
 }
 
 // skipCommand returns the command that advanced the step index, or "" if the controller did. The
 // controller advances by one completed step that is not a pause.
-func skipped(was *v1alpha1.Rollout, to int32, others bool) string {
+func skipCommand(was *v1alpha1.Rollout, to int32, others bool) string {
 	index, paused := *was.Status.CurrentStepIndex, len(was.Status.PauseConditions) > 0
 	switch {
 	case to > index+1:
-		return rollout.SkipAll
+		return rollout.MoveSkipAll
 	case paused:
-		return rollout.SkipStep
+		return rollout.MoveSkipStep
 	case others:
-		return rollout.Promote
+		return rollout.MovePromote
 	}
 	return ""
 }
@@ -56,7 +56,7 @@ func skipped(was *v1alpha1.Rollout, to int32, others bool) string {
 func compact(body json.RawMessage) string { return strings.ReplaceAll(string(body), " ", "") }
 
 // managedFieldsEntry is an entry of metadata.managedFields.
-type managed struct {
+type managedFieldsEntry struct {
 	Manager string         `json:"manager"`
 	Time    string         `json:"time"`
 	Fields  map[string]any `json:"fieldsV1"`
@@ -64,50 +64,50 @@ type managed struct {
 
 // writtenByOtherManager reports whether a manager other than the controller last wrote the field at
 // path.
-func others(body json.RawMessage, path ...string) bool {
-	who := writerOf(body, path...)
-	return who != "" && who != controllerOf(body)
+func writtenByOtherManager(body json.RawMessage, path ...string) bool {
+	who := lastWriter(body, path...)
+	return who != "" && who != controllerManager(body)
 }
 
 // controllerManager returns the controller's field manager name.
-func controllerOf(body json.RawMessage) string {
-	return writerOf(body, "status", "observedGeneration")
+func controllerManager(body json.RawMessage) string {
+	return lastWriter(body, "status", "observedGeneration")
 }
 
 // lastWriter returns the manager that last wrote the field at path, or "" if managedFields do not
 // show it.
-func writerOf(body json.RawMessage, path ...string) string {
+func lastWriter(body json.RawMessage, path ...string) string {
 	if len(path) == 0 {
 		return ""
 	}
-	return latestOwner(managedBy(body), path)
+	return latestOwner(managedFields(body), path)
 }
 
 // changedBy returns the manager that changed a field below path between two states of an object,
 // or "" if managedFields do not show it. A write that only removes fields neither adds nor renews
 // an entry, so an entry that was there before is no evidence of who made the change.
 func changedBy(before, after json.RawMessage, path ...string) string {
-	old := managedBy(before)
-	return latestOwner(slices.DeleteFunc(managedBy(after), func(e managed) bool {
-		return slices.ContainsFunc(old, func(o managed) bool { return o.Manager == e.Manager && o.Time == e.Time && o.has(path...) })
+	old := managedFields(before)
+	return latestOwner(slices.DeleteFunc(managedFields(after), func(e managedFieldsEntry) bool {
+		return slices.ContainsFunc(old, func(o managedFieldsEntry) bool { return o.Manager == e.Manager && o.Time == e.Time && o.owns(path...) })
 	}), path)
 }
 
 // latestOwner returns the manager of the newest entry that owns path, or "" if none does.
-func latestOwner(entries []managed, path []string) string {
-	slices.SortStableFunc(entries, func(a, b managed) int { return strings.Compare(b.Time, a.Time) })
+func latestOwner(entries []managedFieldsEntry, path []string) string {
+	slices.SortStableFunc(entries, func(a, b managedFieldsEntry) int { return strings.Compare(b.Time, a.Time) })
 	for _, e := range entries {
-		if e.has(path...) {
+		if e.owns(path...) {
 			return e.Manager
 		}
 	}
 	return ""
 }
 
-func managedBy(body json.RawMessage) []managed {
+func managedFields(body json.RawMessage) []managedFieldsEntry {
 	var v struct {
 		Metadata struct {
-			ManagedFields []managed `json:"managedFields"`
+			ManagedFields []managedFieldsEntry `json:"managedFields"`
 		} `json:"metadata"`
 	}
 	_ = json.Unmarshal(body, &v) // invalid JSON has no managers
@@ -115,7 +115,7 @@ func managedBy(body json.RawMessage) []managed {
 }
 
 // owns reports whether the entry includes the field at path. fieldsV1 prefixes each name with "f:".
-func (e managed) has(path ...string) bool {
+func (e managedFieldsEntry) owns(path ...string) bool {
 	at := e.Fields
 	for _, name := range path {
 		below, ok := at["f:"+name].(map[string]any)

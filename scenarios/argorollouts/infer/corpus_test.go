@@ -21,16 +21,16 @@ import (
 
 // judgeAsObserved infers a script from a run's recording and judges it as if Reckon had only
 // watched the cluster.
-func retold(t testing.TB, dir string) (*infer.Story, report.Run, error) {
+func judgeAsObserved(t testing.TB, dir string) (*infer.InferredScript, report.RunData, error) {
 	t.Helper()
-	tape := func() (io.ReadCloser, error) { return os.Open(engine.RunDir(dir).File(engine.RecordingFile)) }
+	source := func() (io.ReadCloser, error) { return os.Open(engine.RunDir(dir).File(engine.RecordingFile)) }
 	h, err := engine.ReadHeader(engine.RunDir(dir))
 	if err != nil {
 		t.Fatal(err)
 	}
-	story, err := infer.Read(tape, h.Base, "drill", "drill", h.ModelVersions()["argo-rollouts"])
+	story, err := infer.Read(source, h.Base, "drill", "drill", h.ModelVersions()["argo-rollouts"])
 	if err != nil {
-		return nil, report.Run{}, err
+		return nil, report.RunData{}, err
 	}
 	to := engine.RunDir(t.TempDir())
 	f, err := os.Create(to.File(engine.RecordingFile))
@@ -39,23 +39,23 @@ func retold(t testing.TB, dir string) (*infer.Story, report.Run, error) {
 	}
 	defer f.Close()
 	h.Scenario, h.Guards, h.Gate = "rollout", nil, map[string]string{"claims": "fail", "guards": "report"}
-	h.Cluster = recording.Cluster{Provider: cluster.Existing.Name, Offers: []string{string(cluster.Observed)}}
+	h.Cluster = recording.Cluster{Provider: cluster.Existing.Name, Capabilities: []string{string(cluster.ObserveOnly)}}
 	if h.Params, err = json.Marshal(story.Params); err != nil {
 		t.Fatal(err)
 	}
 	w, err := recording.NewWriter(f, h)
 	if err == nil {
-		err = story.Write(tape, "drill", "drill", w)
+		err = story.Write(source, "drill", "drill", w)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	run, err := engine.Judge(to, engine.Prediction)
+	run, err := engine.Judge(to, engine.PredictFromHeader)
 	return story, run, err
 }
 
 // expectedScripts maps cell names to the script that must be inferred.
-var did = map[string]string{
+var expectedScripts = map[string]string{
 	"canary-abort-abort": "update, abort",
 	"canary-abort-issue-3774-abort-and-retry-and-abort":             "update, abort, until 0, retry, abort",
 	"canary-promote-paused-command-skip-step":                       "update, skip step",
@@ -78,10 +78,10 @@ func script(s rollout.Script) string {
 }
 
 // releaseSuffix matches the controller release and the repetition number in a run's directory name.
-var release = regexp.MustCompile(`-argo-rollouts-v[0-9.]+|-[0-9]$`)
+var releaseSuffix = regexp.MustCompile(`-argo-rollouts-v[0-9.]+|-[0-9]$`)
 
 // unsupportedRecordings maps the recordings whose script cannot be inferred to the reason.
-var beyond = map[string]string{
+var unsupportedRecordings = map[string]string{
 	"canary-promote-aborted-argo-rollouts-":              "without managedFields a skipped step looks like one that is done",
 	"canary-routing-two-VirtualServices-and-an-edit-":    "without managedFields nobody can tell who wrote the weight",
 	"canary-routing-4055-with-a-managed-route-argo-roll": "the model does not know which route has the weight",
@@ -89,7 +89,7 @@ var beyond = map[string]string{
 
 // TestScriptIsInferredFromRecording uses recordings whose moves are known. None of them deviates
 // from the model, so every claim must hold.
-func TestWhatAScriptDidIsReadOffItsObjects(t *testing.T) {
+func TestScriptIsInferredFromRecording(t *testing.T) {
 	t.Parallel()
 	all, err := filepath.Glob("../../../results/baselines/rollouts-catalogue-*/*")
 	if err != nil || len(all) == 0 {
@@ -98,16 +98,16 @@ func TestWhatAScriptDidIsReadOffItsObjects(t *testing.T) {
 	for _, dir := range enginetest.Sample(all) {
 		t.Run(filepath.Base(dir), func(t *testing.T) {
 			t.Parallel()
-			for name, why := range beyond {
+			for name, why := range unsupportedRecordings {
 				if strings.HasPrefix(filepath.Base(dir), name) {
 					t.Skip(why)
 				}
 			}
-			story, run, err := retold(t, dir)
+			story, run, err := judgeAsObserved(t, dir)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if want, got := did[release.ReplaceAllString(filepath.Base(dir), "")], script(story.Params.Script); want != "" && got != want {
+			if want, got := expectedScripts[releaseSuffix.ReplaceAllString(filepath.Base(dir), "")], script(story.Params.Script); want != "" && got != want {
 				t.Errorf("somebody did %q, and what is told is %q", want, got)
 			}
 			if run.Verdict.Outcome != judge.Pass || len(run.Verdict.Claims) < 5 {

@@ -21,7 +21,7 @@ type change struct {
 
 // detectorAfter returns a detector that has observed a three-step Rollout, its VirtualService, and
 // the given changes.
-func live(t *testing.T, changes ...change) *infer.Reader {
+func detectorAfter(t *testing.T, changes ...change) *infer.MoveDetector {
 	t.Helper()
 	const ro = `{"metadata":{"name":"checkout","namespace":"shop","generation":2},"spec":{"replicas":4,"template":{},"strategy":{"canary":{
 		"steps":[{"setWeight":20},{"setWeight":60},{"pause":{}}]}}},
@@ -35,7 +35,7 @@ func live(t *testing.T, changes ...change) *infer.Reader {
 		}
 		states[resource], owners[resource] = v, map[string]string{"status.observedGeneration": "rollouts-controller", "status.currentStepIndex": "rollouts-controller"}
 	}
-	r := infer.NewReader("shop", "checkout")
+	r := infer.NewMoveDetector("shop", "checkout")
 	see := func(i int, resource string, how recording.Change) {
 		var managed []any
 		for path, who := range owners[resource] {
@@ -53,7 +53,7 @@ func live(t *testing.T, changes ...change) *infer.Reader {
 			t.Fatal(err)
 		}
 		o := recording.Object{Resource: resource, Namespace: "shop", Name: "checkout", Change: how, RV: uint64(i), Body: body}
-		if err := r.See(time.Duration(i)*time.Second, o); err != nil {
+		if err := r.Observe(time.Duration(i)*time.Second, o); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -73,14 +73,14 @@ func live(t *testing.T, changes ...change) *infer.Reader {
 	return r
 }
 
-func TestManagedFieldsTellWhoMovedTheIndex(t *testing.T) {
+func TestManagedFieldsIdentifyWhoAdvancedTheStep(t *testing.T) {
 	t.Parallel()
 	index := func(by string) change {
 		return change{runner.Rollouts, "checkout", map[string]any{"status.currentStepIndex": 1}, by}
 	}
 	for by, want := range map[string]string{"rollouts-controller": "", "kubectl-argo-rollouts": "promote by kubectl-argo-rollouts"} {
 		var got []string
-		for _, a := range live(t, index(by)).Acts() {
+		for _, a := range detectorAfter(t, index(by)).Moves() {
 			got = append(got, fmt.Sprintf("%s by %s", a.Move, a.By))
 		}
 		if text := strings.Join(got, ", "); text != want {
@@ -89,15 +89,15 @@ func TestManagedFieldsTellWhoMovedTheIndex(t *testing.T) {
 	}
 }
 
-func TestAWeightThatSomebodyElseWritesEndsTheStory(t *testing.T) {
+func TestWeightWrittenByAnotherClientStopsDetection(t *testing.T) {
 	t.Parallel()
 	scale := change{runner.Rollouts, "checkout", map[string]any{"metadata.generation": 3, "spec.replicas": 6}, "hpa"}
 	weight := func(by string) change {
 		return change{runner.VirtualServices, "checkout", map[string]any{"spec.http": []any{map[string]any{"name": "primary", "route": []any{map[string]any{"weight": 50}}}}}, by}
 	}
 	for by, want := range map[string]bool{"rollouts-controller": false, "kubectl-edit": true} {
-		r := live(t, scale, weight(by))
-		if got := r.Cut(); (got != "") != want || want && !strings.Contains(got, by) {
+		r := detectorAfter(t, scale, weight(by))
+		if got := r.StopReason(); (got != "") != want || want && !strings.Contains(got, by) {
 			t.Errorf("%s wrote the weight, and the story's end is %q", by, got)
 		}
 	}

@@ -11,44 +11,44 @@ import (
 
 // LiveTracker collects the object states of one Rollout while it changes. States of different
 // resources may arrive in any order. It is safe for concurrent use.
-type Live struct {
+type LiveTracker struct {
 	Namespace, Name string
 
 	mu     sync.Mutex
-	states []received
+	states []receivedObject
 }
 
 // Add stores an object state that was received at the given time. It ignores duplicates and
 // unrelated objects.
-func (l *Live) Put(at time.Duration, o recording.Object) {
-	if !NewReader(l.Namespace, l.Name).Mine(o) {
+func (l *LiveTracker) Add(at time.Duration, o recording.Object) {
+	if !NewMoveDetector(l.Namespace, l.Name).IsRelevant(o) {
 		return
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	i, there := slices.BinarySearchFunc(l.states, o, func(r received, o recording.Object) int {
+	i, there := slices.BinarySearchFunc(l.states, o, func(r receivedObject, o recording.Object) int {
 		return cmp.Or(cmp.Compare(r.RV, o.RV), cmp.Compare(r.Resource, o.Resource), cmp.Compare(r.Name, o.Name))
 	})
 	if !there {
-		l.states = slices.Insert(l.states, i, received{at, o})
+		l.states = slices.Insert(l.states, i, receivedObject{at, o})
 	}
 }
 
 // Len returns the number of stored states.
-func (l *Live) Len() int {
+func (l *LiveTracker) Len() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return len(l.states)
 }
 
 // Replay returns a MoveDetector that has observed all stored states in resourceVersion order.
-func (l *Live) Reader() (*Reader, error) {
+func (l *LiveTracker) Replay() (*MoveDetector, error) {
 	l.mu.Lock()
 	states := slices.Clone(l.states)
 	l.mu.Unlock()
-	r := NewReader(l.Namespace, l.Name)
+	r := NewMoveDetector(l.Namespace, l.Name)
 	for _, s := range states {
-		if err := r.See(s.at, s.Object); err != nil {
+		if err := r.Observe(s.at, s.Object); err != nil {
 			return nil, err
 		}
 	}

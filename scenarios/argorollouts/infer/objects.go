@@ -24,7 +24,7 @@ import (
 
 // snapshot holds the latest state of a Rollout and its related objects. The stored states are never
 // modified, so a shallow clone preserves a point in time.
-type objects struct {
+type snapshot struct {
 	rollout *v1alpha1.Rollout
 	// body is the Rollout's recorded JSON, and rv is its resourceVersion.
 	body json.RawMessage
@@ -36,11 +36,11 @@ type objects struct {
 	workloads map[string]json.RawMessage
 }
 
-func noObjects() objects {
-	return objects{sets: map[string]*appsv1.ReplicaSet{}, routes: map[string]*series.View{}, workloads: map[string]json.RawMessage{}}
+func emptySnapshot() snapshot {
+	return snapshot{sets: map[string]*appsv1.ReplicaSet{}, routes: map[string]*series.View{}, workloads: map[string]json.RawMessage{}}
 }
 
-func (o objects) copy() objects {
+func (o snapshot) clone() snapshot {
 	o.sets, o.routes, o.workloads = maps.Clone(o.sets), maps.Clone(o.routes), maps.Clone(o.workloads)
 	return o
 }
@@ -48,10 +48,10 @@ func (o objects) copy() objects {
 const workloads = "deployments.apps"
 
 // routingResources lists the resources that route a Rollout's traffic.
-var routing = []string{runner.Services, runner.VirtualServices, runner.DestinationRules}
+var routingResources = []string{runner.Services, runner.VirtualServices, runner.DestinationRules}
 
 // put stores the state of an object other than the Rollout.
-func (o *objects) put(x recording.Object) error {
+func (o *snapshot) put(x recording.Object) error {
 	gone := x.Change == recording.Deleted
 	switch {
 	case x.Resource == runner.ReplicaSets && gone:
@@ -64,9 +64,9 @@ func (o *objects) put(x recording.Object) error {
 		o.sets[x.Name] = set
 	case x.Resource == workloads:
 		o.workloads[x.Name] = x.Body
-	case slices.Contains(routing, x.Resource) && gone:
+	case slices.Contains(routingResources, x.Resource) && gone:
 		delete(o.routes, x.Resource+"/"+x.Name)
-	case slices.Contains(routing, x.Resource):
+	case slices.Contains(routingResources, x.Resource):
 		v := &series.View{}
 		if err := json.Unmarshal(x.Body, v); err != nil {
 			return fmt.Errorf("%s %s: %w", x.Resource, x.Name, err)
@@ -77,7 +77,7 @@ func (o *objects) put(x recording.Object) error {
 }
 
 // each yields the routing objects of one resource, sorted by name.
-func (o objects) each(resource string, yield func(*series.View)) {
+func (o snapshot) each(resource string, yield func(*series.View)) {
 	for _, key := range slices.Sorted(maps.Keys(o.routes)) {
 		if name := o.routes[key].Metadata.Name; key == resource+"/"+name {
 			yield(o.routes[key])
@@ -88,7 +88,7 @@ func (o objects) each(resource string, yield func(*series.View)) {
 func hashOf(set *appsv1.ReplicaSet) string { return set.Labels[v1alpha1.DefaultRolloutUniqueLabelKey] }
 
 // byAge returns the ReplicaSets, oldest first.
-func (o objects) byAge() []*appsv1.ReplicaSet {
+func (o snapshot) byAge() []*appsv1.ReplicaSet {
 	return slices.SortedFunc(maps.Values(o.sets), func(a, b *appsv1.ReplicaSet) int {
 		return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(revisionOf(a), revisionOf(b)), cmp.Compare(a.Name, b.Name))
 	})
@@ -102,12 +102,12 @@ func sizeOf(set *appsv1.ReplicaSet) int32 {
 	return *set.Spec.Replicas
 }
 
-func revisionOf(set *appsv1.ReplicaSet) int { return numberIn(set, runner.RevisionAnnotation, 0) }
+func revisionOf(set *appsv1.ReplicaSet) int { return intAnnotation(set, runner.RevisionAnnotation, 0) }
 
-func numberIn(set *appsv1.ReplicaSet, annotation string, otherwise int) int {
+func intAnnotation(set *appsv1.ReplicaSet, annotation string, fallback int) int {
 	n, err := strconv.Atoi(set.Annotations[annotation])
 	if err != nil {
-		return otherwise
+		return fallback
 	}
 	return n
 }
@@ -116,16 +116,16 @@ func numberIn(set *appsv1.ReplicaSet, annotation string, otherwise int) int {
 const desiredAnnotation = "rollout.argoproj.io/desired-replicas"
 
 // modelClock converts wall time to model time: seconds since the first ReplicaSet was created.
-type scale struct{ zero time.Time }
+type modelClock struct{ zero time.Time }
 
-func (s scale) at(t time.Time) int { return int(t.Sub(s.zero) / time.Second) }
+func (s modelClock) at(t time.Time) int { return int(t.Sub(s.zero) / time.Second) }
 
 // world converts the snapshot to a model state at time now. version maps a pod template hash to a
 // version name.
-func (o objects) world(now time.Time, plan *runner.Plan, version func(hash string) string) rollouts.World {
+func (o snapshot) world(now time.Time, plan *runner.RolloutPlan, version func(hash string) string) rollouts.World {
 	status := o.rollout.Status
 	all := o.byAge()
-	s := scale{now}
+	s := modelClock{now}
 	if len(all) > 0 {
 		s.zero = all[0].CreationTimestamp.Time
 	}
@@ -138,16 +138,16 @@ func (o objects) world(now time.Time, plan *runner.Plan, version func(hash strin
 		if end, err := time.Parse(time.RFC3339, set.Annotations[v1alpha1.DefaultReplicaSetScaleDownDeadlineAnnotationKey]); err == nil {
 			rs.Deadline = new(s.at(end))
 		}
-		if n := numberIn(set, desiredAnnotation, -1); n >= 0 {
+		if n := intAnnotation(set, desiredAnnotation, -1); n >= 0 {
 			rs.Desired = &n
 		}
 		w.Sets = append(w.Sets, rs)
 	}
-	plan.Route(&w, o.each, version)
+	plan.ReadRouting(&w, o.each, version)
 	return w
 }
 
-func (o objects) status(s scale, version func(string) string) rollouts.Status {
+func (o snapshot) status(s modelClock, version func(string) string) rollouts.Status {
 	in := o.rollout.Status
 	out := rollouts.Status{
 		Stable: version(in.StableRS), Current: version(in.CurrentPodHash), Abort: in.Abort, PromoteFull: in.PromoteFull, ControllerPause: in.ControllerPause,

@@ -31,10 +31,10 @@ func (c *podCounts) countRunning() (n int) {
 // findPodOwners returns the names of the Rollout's ReplicaSets if the states include their pods
 // from the resourceVersion from onward, and otherwise the reason why not. An incomplete set of pods
 // must not be used: a version would seem to have none. The states are in the order of the store.
-func findPodOwners(r *Reader, states []received, from uint64) (owners []string, whyNot string) {
+func findPodOwners(r *MoveDetector, states []receivedObject, from uint64) (owners []string, whyNot string) {
 	sets := map[string]*podCounts{}
 	for _, o := range states {
-		if o.Resource == runner.ReplicaSets && sets[o.Name] == nil && r.Mine(o.Object) {
+		if o.Resource == runner.ReplicaSets && sets[o.Name] == nil && r.IsRelevant(o.Object) {
 			sets[o.Name] = &podCounts{running: map[string]bool{}}
 		}
 	}

@@ -21,19 +21,19 @@ import (
 )
 
 // ErrNoMoves is returned if no move was made on the Rollout.
-var ErrNothing = errors.New("nothing was done to the Rollout")
+var ErrNoMoves = errors.New("nothing was done to the Rollout")
 
 // InferredScript holds the moves made on a Rollout, as parameters for the rollout scenario.
-type Story struct {
+type InferredScript struct {
 	Params *rollout.Params
-	Acts   []Act
+	Moves  []ObservedMove
 	// End is the end of the period that the script covers. StopReason explains why it ends early,
 	// if it does.
-	End time.Duration
-	Cut string
+	End        time.Duration
+	StopReason string
 	// Finished is set if watching longer would add nothing: the Rollout is idle with no update in
 	// progress, or detection has stopped.
-	Over bool
+	Finished bool
 
 	// late holds gaps for states that were received in a different order than they were stored.
 	late []recording.Gap
@@ -43,94 +43,94 @@ type Story struct {
 
 // InferScript returns the script of the moves up to offset until, for the given controller release.
 // base is the wall time at offset 0.
-func (r *Reader) Story(version string, base time.Time, until time.Duration) (*Story, error) {
-	out := &Story{End: until, Cut: r.cut}
-	if r.cut != "" {
-		out.End = r.cutAt - 1
+func (r *MoveDetector) InferScript(version string, base time.Time, until time.Duration) (*InferredScript, error) {
+	out := &InferredScript{End: until, StopReason: r.stopReason}
+	if r.stopReason != "" {
+		out.End = r.stoppedAt - 1
 	}
-	if i := r.open(); i >= 0 && r.acts[i].At <= out.End {
-		out.Cut, out.End = "the controller had not answered a change of the spec yet", r.acts[i].At-1
+	if i := r.pendingIndex(); i >= 0 && r.moves[i].At <= out.End {
+		out.StopReason, out.End = "the controller had not answered a change of the spec yet", r.moves[i].At-1
 	}
-	if len(r.acts) == 0 || r.acts[0].At > out.End {
-		return nil, nothing(out.Cut)
+	if len(r.moves) == 0 || r.moves[0].At > out.End {
+		return nil, noMovesError(out.StopReason)
 	}
-	t, err := newTeller(r.acts[0].before, r.acts[0].At, namesOf(r.acts[0].before, r.acts), version, base)
+	t, err := newScriptBuilder(r.moves[0].before, r.moves[0].At, nameVersions(r.moves[0].before, r.moves), version, base)
 	if err != nil {
 		return nil, err
 	}
-	for i, a := range r.acts {
+	for i, a := range r.moves {
 		next := time.Duration(math.MaxInt64)
-		if i+1 < len(r.acts) {
-			next = r.acts[i+1].At
+		if i+1 < len(r.moves) {
+			next = r.moves[i+1].At
 		}
 		if a.At > out.End {
 			break
 		}
-		out.Acts = append(out.Acts, a)
-		t.did(a.Move)
-		if l := t.matters(r.losses, a.At, min(next, out.End)); l != nil {
-			out.Cut, out.End = l.what, l.at-1
-			t.until(l.before, out.End)
-			out.Over = r.now.rollout.Status.Phase == v1alpha1.RolloutPhaseHealthy
+		out.Moves = append(out.Moves, a)
+		t.addMove(a.Move)
+		if l := t.firstRelevantLoss(r.losses, a.At, min(next, out.End)); l != nil {
+			out.StopReason, out.End = l.what, l.at-1
+			t.addUntil(l.before, out.End)
+			out.Finished = r.now.rollout.Status.Phase == v1alpha1.RolloutPhaseHealthy
 			break
 		}
 		if next > out.End {
-			out.Over = t.until(r.now, out.End) && r.open() < 0 && !waits(r.now.rollout) || r.cut != ""
+			out.Finished = t.addUntil(r.now, out.End) && r.pendingIndex() < 0 && !isUpdating(r.now.rollout) || r.stopReason != ""
 			break
 		}
-		t.until(r.acts[i+1].before, next)
-		t.Found.Hasty = t.Found.Hasty || r.acts[i+1].RV != a.RV && !t.now.Sized(t.rules, t.world(r.acts[i+1].before, next))
+		t.addUntil(r.moves[i+1].before, next)
+		t.Live.MovesOverlap = t.Live.MovesOverlap || r.moves[i+1].RV != a.RV && !t.now.SizesAreSettled(t.rules, t.world(r.moves[i+1].before, next))
 	}
 	out.Params = t.Params
-	out.Params.Found.Cut = out.Cut
+	out.Params.Live.StopReason = out.StopReason
 	return out, nil
 }
 
-func nothing(cut string) error {
-	if cut == "" {
-		return ErrNothing
+func noMovesError(stopReason string) error {
+	if stopReason == "" {
+		return ErrNoMoves
 	}
-	return fmt.Errorf("%w that can be told: %s", ErrNothing, cut)
+	return fmt.Errorf("%w that can be told: %s", ErrNoMoves, stopReason)
 }
 
 // isUpdating reports whether an update is in progress and not aborted.
-func waits(ro *v1alpha1.Rollout) bool {
+func isUpdating(ro *v1alpha1.Rollout) bool {
 	return ro.Status.StableRS != ro.Status.CurrentPodHash && !ro.Status.Abort
 }
 
 // scriptBuilder builds a script from observed moves.
-type teller struct {
+type scriptBuilder struct {
 	*rollout.Params
 	// now holds the parameters with the Rollout's current steps and replicas.
 	now   rollout.Params
 	rules rollouts.Rules
-	names names
+	names versionNames
 	base  time.Time
 }
 
 // newScriptBuilder returns a builder whose script starts from the snapshot first.
-func newTeller(first objects, at time.Duration, names names, version string, base time.Time) (*teller, error) {
+func newScriptBuilder(first snapshot, at time.Duration, names versionNames, version string, base time.Time) (*scriptBuilder, error) {
 	p, err := first.params()
 	if err != nil {
 		return nil, err
 	}
-	t := &teller{Params: p, names: names, base: base}
+	t := &scriptBuilder{Params: p, names: names, base: base}
 	t.rules, _ = rollouts.RulesFor(version)
-	p.Found = &rollout.Found{Hashes: t.names.hashes()}
-	p.Found.Route = p.Bare().RouteOf(first.each)
-	if p.Found.Route != "" && p.Steps.Route() {
+	p.Live = &rollout.LiveRollout{Hashes: t.names.hashes()}
+	p.Live.Route = p.EmptyPlan().DefaultRouteName(first.each)
+	if p.Live.Route != "" && p.Steps.HasManagedRoute() {
 		return nil, errors.New("the Rollout does not name the route of its VirtualService, and its steps make others: the model does not know which one has the weight")
 	}
-	p.Found.World = t.world(first, at)
+	p.Live.World = t.world(first, at)
 	t.now = *p
 	return t, nil
 }
 
-func (t *teller) world(o objects, at time.Duration) rollouts.World {
-	return o.world(t.base.Add(at), t.Bare(), t.names.of)
+func (t *scriptBuilder) world(o snapshot, at time.Duration) rollouts.World {
+	return o.world(t.base.Add(at), t.EmptyPlan(), t.names.of)
 }
 
-func (t *teller) did(move rollout.Move) {
+func (t *scriptBuilder) addMove(move rollout.ScriptMove) {
 	t.Script = append(t.Script, move)
 	switch {
 	case move.Scale != nil:
@@ -142,31 +142,31 @@ func (t *teller) did(move rollout.Move) {
 
 // addUntil appends an "until" entry if the next move came before the controller was idle. It
 // reports whether the controller was idle.
-func (t *teller) until(o objects, at time.Duration) (rest bool) {
-	rest, weight := t.now.At(t.rules, t.world(o, at))
-	if !rest {
-		t.Script = append(t.Script, rollout.Move{Details: rollout.Details{Until: &weight}})
+func (t *scriptBuilder) addUntil(o snapshot, at time.Duration) (idle bool) {
+	idle, weight := t.now.IsSettled(t.rules, t.world(o, at))
+	if !idle {
+		t.Script = append(t.Script, rollout.ScriptMove{Details: rollout.Details{Until: &weight}})
 	}
-	return rest
+	return idle
 }
 
 // firstRelevantLoss returns the first pod loss between two moves that changes the controller's
 // behavior or has not recovered by the second move. It returns nil if there is none.
-func (t *teller) matters(losses []loss, from, to time.Duration) *loss {
+func (t *scriptBuilder) firstRelevantLoss(losses []podLoss, from, to time.Duration) *podLoss {
 	for i, l := range losses {
 		if l.at < from || l.at > to {
 			continue
 		}
-		if l.back == 0 || l.back > to || !t.now.Same(t.rules, t.world(l.before, l.at), t.world(l.after, l.at)) {
+		if l.recoveredAt == 0 || l.recoveredAt > to || !t.now.ReactsIdentically(t.rules, t.world(l.before, l.at), t.world(l.after, l.at)) {
 			return &losses[i]
 		}
-		t.Found.Losses = append(t.Found.Losses, l.what)
+		t.Live.Losses = append(t.Live.Losses, l.what)
 	}
 	return nil
 }
 
 // params returns the scenario parameters for the Rollout in the snapshot.
-func (o objects) params() (*rollout.Params, error) {
+func (o snapshot) params() (*rollout.Params, error) {
 	var all []*unstructured.Unstructured
 	for _, body := range append(slices.Collect(maps.Values(o.workloads)), o.body) {
 		one := &unstructured.Unstructured{}
@@ -178,27 +178,27 @@ func (o objects) params() (*rollout.Params, error) {
 		}
 		all = append(all, one)
 	}
-	f, err := manifest.Of(all, o.rollout.Namespace)
+	f, err := manifest.NewSet(all, o.rollout.Namespace)
 	if err != nil {
 		return nil, err
 	}
 	p := rollout.Scenario{}.Defaults().(*rollout.Params)
 	p.Script = nil
-	return p, rolloutspec.Take(p, f)
+	return p, rolloutspec.LoadFromCluster(p, f)
 }
 
 // versionNames maps pod template hashes to version names.
-type names struct {
+type versionNames struct {
 	byHash map[string]string
 	// involved lists the hashes of the versions that take part in the script.
-	matter []string
+	involved []string
 }
 
-func (n names) of(hash string) string { return n.byHash[hash] }
+func (n versionNames) of(hash string) string { return n.byHash[hash] }
 
-func (n names) hashes() map[string]string {
+func (n versionNames) hashes() map[string]string {
 	out := map[string]string{}
-	for _, hash := range n.matter {
+	for _, hash := range n.involved {
 		out[n.byHash[hash]] = hash
 	}
 	return out
@@ -207,10 +207,10 @@ func (n names) hashes() map[string]string {
 // nameVersions names the involved versions v1, v2 and so on, oldest first, and the rest other-1,
 // other-2 and so on. A version is involved if it has pods, or is or becomes the current or stable
 // one. Without moves, all versions are involved.
-func namesOf(first objects, acts []Act) names {
-	out := names{byHash: map[string]string{}, matter: []string{}}
+func nameVersions(first snapshot, moves []ObservedMove) versionNames {
+	out := versionNames{byHash: map[string]string{}, involved: []string{}}
 	matters := func(hash string) bool {
-		if acts == nil || hash == first.rollout.Status.StableRS || hash == first.rollout.Status.CurrentPodHash {
+		if moves == nil || hash == first.rollout.Status.StableRS || hash == first.rollout.Status.CurrentPodHash {
 			return true
 		}
 		for _, set := range first.sets {
@@ -218,15 +218,15 @@ func namesOf(first objects, acts []Act) names {
 				return true
 			}
 		}
-		return slices.ContainsFunc(acts, func(a Act) bool { return a.hash == hash })
+		return slices.ContainsFunc(moves, func(a ObservedMove) bool { return a.hash == hash })
 	}
 	others := 0
 	add := func(hash string) {
 		switch {
 		case out.byHash[hash] != "" || hash == "":
 		case matters(hash):
-			out.matter = append(out.matter, hash)
-			out.byHash[hash] = fmt.Sprintf("v%d", len(out.matter))
+			out.involved = append(out.involved, hash)
+			out.byHash[hash] = fmt.Sprintf("v%d", len(out.involved))
 		default:
 			others++
 			out.byHash[hash] = fmt.Sprintf("other-%d", others)
@@ -235,7 +235,7 @@ func namesOf(first objects, acts []Act) names {
 	for _, set := range first.byAge() {
 		add(hashOf(set))
 	}
-	for _, a := range acts {
+	for _, a := range moves {
 		add(a.hash)
 	}
 	return out

@@ -38,37 +38,37 @@ func (AbortScenario) Defaults() any {
 }
 
 // Check validates the parameters and rejects an abort at a weight that the model never reaches.
-func (p *AbortParams) Check(on runner.Setting) error {
+func (p *AbortParams) Check(on runner.Environment) error {
 	if err := p.Params.Check(on); err != nil || p.Escape != EscapeAbort {
 		return err
 	}
 	if p.DynamicStableScale {
-		return scenario.Refuse("escape", "abort does not go with dynamicStableScale yet: the controller scales v2 before or after it sees the abort, and the model knows one order only")
+		return scenario.NewFieldError("escape", "abort does not go with dynamicStableScale yet: the controller scales v2 before or after it sees the abort, and the model knows one order only")
 	}
 	if reached := slices.Max(p.Params.Plan(on).WeightSequence()); p.AtWeight > reached {
-		return scenario.Refuse("atWeight", "%d is never reached: with steps %s the model of %s goes to %d at most", p.AtWeight, p.Steps, on.Version, reached)
+		return scenario.NewFieldError("atWeight", "%d is never reached: with steps %s the model of %s goes to %d at most", p.AtWeight, p.Steps, on.Version, reached)
 	}
 	return nil
 }
 
 // Plan simulates the intervention. For an abort it also claims whether the abort persists and
 // whether an event or a condition reports it.
-func (p *AbortParams) Plan(on runner.Setting) *runner.Plan {
+func (p *AbortParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	if p.Escape == EscapePromoteFull {
-		return p.With(on, rollouts.RollbackOptions{PromoteFullBeforeFirst: true})
+		return p.PlanWith(on, rollouts.RollbackOptions{PromoteFullBeforeFirst: true})
 	}
-	plan := p.With(on, rollouts.RollbackOptions{AbortAtWeight: &p.AtWeight})
-	ask, rules := plan.Ask, []rollouts.Rule{rollouts.RuleRemoveAbort, rollouts.RuleBranchC}
-	plan.Ask = func(out *judge.Prediction) {
-		ask(out)
-		out.Claims = append(out.Claims, plan.Aborts("abort-status"), plan.Told("abort-event", rules...))
+	plan := p.PlanWith(on, rollouts.RollbackOptions{AbortAtWeight: &p.AtWeight})
+	addClaims, rules := plan.AddClaims, []rollouts.Rule{rollouts.RuleRemoveAbort, rollouts.RuleBranchC}
+	plan.AddClaims = func(out *judge.Prediction) {
+		addClaims(out)
+		out.Claims = append(out.Claims, plan.AbortStatusClaim("abort-status"), plan.AbortEventsClaim("abort-event", rules...))
 		if plan.Count(rollouts.EventAborted) > 0 {
 			return
 		}
 		const condition = "abort-condition"
-		out.Claims = append(out.Claims, plan.Claim(condition, "no condition says RolloutAborted (0 = none)", judge.Always{Cond: runner.Is(condition, judge.Equal, 0), Window: plan.Drilled()}, rules...))
-		out.Definitions = append(out.Definitions, runner.OfRollout(condition, "1 while the condition Progressing has the reason RolloutAborted", func(v *series.View) (series.Value, bool) {
-			return runner.Truth(runner.Progressing(v) == rollouts.ReasonAborted), true
+		out.Claims = append(out.Claims, plan.NewClaim(condition, "no condition says RolloutAborted (0 = none)", judge.Always{Cond: runner.NewCondition(condition, judge.Equal, 0), Window: plan.DrillWindow()}, rules...))
+		out.Definitions = append(out.Definitions, runner.DefineRolloutSeries(condition, "1 while the condition Progressing has the reason RolloutAborted", func(v *series.View) (series.Value, bool) {
+			return runner.BoolValue(runner.ProgressingReason(v) == rollouts.ReasonAborted), true
 		}))
 	}
 	return plan

@@ -23,8 +23,8 @@ func (Base) Needs(any) cluster.Capabilities {
 	return cluster.Capabilities{cluster.StartupTime, cluster.Mesh}
 }
 
-// MostPods returns the peak pod count: both versions at full size.
-func (Base) MostPods(params any) int { return 2 * shared(params).Replicas }
+// MaxPods returns the peak pod count: both versions at full size.
+func (Base) MaxPods(params any) int { return 2 * shared(params).Replicas }
 
 // Components adds istiod on clusters that can carry traffic, because istiod delivers the weights to
 // the client.
@@ -35,28 +35,28 @@ func (Base) Components(on cluster.Capabilities) []string {
 	return []string{scenario.ArgoRollouts}
 }
 
-var guards = runner.Guards{{Name: runner.Overload, Is: runner.CanaryOverload}}
+var defaultGuards = runner.GuardSet{{Name: runner.Overload, Metric: runner.CanaryOverload}}
 
 func (Base) Guards() map[string]string {
-	names := guards.Names()
+	names := defaultGuards.Descriptions()
 	maps.Copy(names, requestGuardNames())
 	return names
 }
 
 // stepBefore is the step that sends requests before the rollback, as a baseline for comparison.
-const stepBefore, before = "before", 5 * time.Second
+const stepBefore, baselineDuration = "before", 5 * time.Second
 
 // Script applies the moves, and sends requests meanwhile if the cluster supports it.
-func (Base) Script(ctx context.Context, params any, st *driver.Stage) error {
-	p, s := shared(params), runner.NewScript(params, st)
-	if !p.Sends(st.On) {
+func (Base) Script(ctx context.Context, params any, st *driver.Driver) error {
+	p, s := shared(params), runner.NewExecutor(params, st)
+	if !p.SendsRequests(st.Capabilities) {
 		return s.Run(ctx)
 	}
-	load := driver.Load{Client: driver.GRPC, Service: requests{Plan: s.Plan}.target(runner.StableService, runner.Name), Port: driver.GRPCPort, Rate: p.Rate, Limit: scenario.AnswerLimit}
-	err := s.Run(ctx, runner.Step{Name: "requests begin", Do: func(ctx context.Context) error { return st.Traffic.Start(ctx, load) }},
-		runner.Step{Name: stepBefore, Do: func(ctx context.Context) error { return st.Pass(ctx, before) }})
+	load := driver.TrafficConfig{Client: driver.GRPCClient, Service: requestPredictor{RolloutPlan: s.RolloutPlan}.target(runner.StableService, runner.RolloutName), Port: driver.GRPCPort, Rate: p.Rate, Timeout: scenario.RequestTimeout}
+	err := s.Run(ctx, runner.ScriptStep{Name: "requests begin", Do: func(ctx context.Context) error { return st.Traffic.Start(ctx, load) }},
+		runner.ScriptStep{Name: stepBefore, Do: func(ctx context.Context) error { return st.Sleep(ctx, baselineDuration) }})
 	if err != nil {
 		return err
 	}
-	return st.Step(ctx, "requests end", st.Traffic.Stop)
+	return st.RunStep(ctx, "requests end", st.Traffic.Stop)
 }

@@ -28,13 +28,13 @@ type Params struct {
 	// a controller on a busy machine can still keep up with 200 ms
 	Ramp  scenario.Duration `json:"ramp" min:"200ms" max:"1h" doc:"one more pod of the old version becomes ready each"`
 	Quiet scenario.Duration `json:"quiet" min:"1s" max:"24h" doc:"how long nothing may change after the end"`
-	scenario.Requests
+	scenario.RequestParams
 }
 
 // Values of Params.OldReplicaSet.
 const (
-	OldGone    = "gone"
-	OldRunning = "running"
+	OldReplicaSetGone    = "gone"
+	OldReplicaSetRunning = "running"
 )
 
 // DefaultParams reproduces the incident that the scenario is based on: 20 pods,
@@ -43,32 +43,34 @@ func DefaultParams() Params {
 	return Params{
 		Replicas: 20, MinPodsPerReplicaSet: 2, Routing: string(rollouts.RoutingServices), RollbackWindow: 3,
 		Steps:          rolloutspec.Steps{rolloutspec.SetWeight(5), rolloutspec.PauseFor(time.Second), rolloutspec.SetWeight(100)},
-		ScaleDownDelay: 1, OldReplicaSet: OldGone,
+		ScaleDownDelay: 1, OldReplicaSet: OldReplicaSetGone,
 		Ramp: scenario.Duration(time.Second), Quiet: scenario.Duration(10 * time.Second),
 		// Each pod can serve 60 requests per second. That is three times its normal load with 10
 		// pods, and six times with the incident's 20. A concurrency of 12 keeps a pod from
 		// rejecting requests when its node stalls it briefly.
-		Requests: scenario.Requests{Rate: 200, Concurrency: 12, Work: scenario.Duration(200 * time.Millisecond)},
+		RequestParams: scenario.RequestParams{Rate: 200, Concurrency: 12, Work: scenario.Duration(200 * time.Millisecond)},
 	}
 }
 
 // SendsRequests reports whether the run sends requests on a cluster with the given capabilities. It
 // never does with zero replicas, because the client starts only once a pod can respond.
-func (p Params) Sends(on cluster.Capabilities) bool { return p.Replicas > 0 && p.Requests.Sends(on) }
+func (p Params) SendsRequests(on cluster.Capabilities) bool {
+	return p.Replicas > 0 && p.RequestParams.SendsRequests(on)
+}
 
 // Remarks returns notes on the steps and on the user's manifest.
 func (p *Params) Remarks() []string { return append(p.Steps.Notes(), p.Manifest.Remarks()...) }
 
 // Check rejects parameters that the controller would reject or with which the scenario would never
 // finish.
-func (p *Params) Check(on runner.Setting) error {
-	if p.OldReplicaSet == OldRunning && p.ScaleDownDelay < 30 {
-		return scenario.Refuse("scaleDownDelaySeconds", "%d is too short for oldReplicaSet: running, expected at least 30", p.ScaleDownDelay)
+func (p *Params) Check(on runner.Environment) error {
+	if p.OldReplicaSet == OldReplicaSetRunning && p.ScaleDownDelay < 30 {
+		return scenario.NewFieldError("scaleDownDelaySeconds", "%d is too short for oldReplicaSet: running, expected at least 30", p.ScaleDownDelay)
 	}
-	if p.OldReplicaSet == OldRunning && p.DynamicStableScale {
-		return scenario.Refuse("oldReplicaSet", "running does not go with dynamicStableScale, which keeps no old ReplicaSet")
+	if p.OldReplicaSet == OldReplicaSetRunning && p.DynamicStableScale {
+		return scenario.NewFieldError("oldReplicaSet", "running does not go with dynamicStableScale, which keeps no old ReplicaSet")
 	}
-	return cmp.Or(p.Steps.Check(), p.Requests.Check(), on.CheckMinPods(p.MinPodsPerReplicaSet, p.Replicas))
+	return cmp.Or(p.Steps.Check(), p.RequestParams.Check(), on.CheckMinPods(p.MinPodsPerReplicaSet, p.Replicas))
 }
 
 // spec returns the Rollout spec for the model.

@@ -21,7 +21,7 @@ const (
 
 // deliveredWeightRecords returns the indices of the records with the weight that istiod delivered
 // for one destination of the Rollout's route.
-func weights(tp *enginetest.Tape, target string) []int {
+func deliveredWeightRecords(tp *enginetest.Recording, target string) []int {
 	var out []int
 	for i, f := range tp.Facts {
 		if s := f.Sample; s != nil && s.Series == recording.DeliveredWeight && s.Labels["route"] == "primary" && s.Labels["target"] == target {
@@ -34,9 +34,9 @@ func weights(tp *enginetest.Tape, target string) []int {
 // rampIntervals returns the client's traffic records from while the v1 pods become ready. before
 // holds those that precede istiod's first weight for v1, and after those that start over a second
 // later.
-func ramp(tp *enginetest.Tape) (before, after []int) {
-	at := tp.Facts[weights(tp, "drill-canary")[0]].Sample.AtNS
-	for _, i := range tp.During(rollouts.LegRamp, tp.Requests(driver.GRPC)) {
+func rampIntervals(tp *enginetest.Recording) (before, after []int) {
+	at := tp.Facts[deliveredWeightRecords(tp, "drill-canary")[0]].Sample.AtNS
+	for _, i := range tp.RequestsDuring(rollouts.TitleRamp, tp.Requests(driver.GRPCClient)) {
 		switch tr := tp.Facts[i].Traffic; {
 		case tr.ToNS < at:
 			before = append(before, i)
@@ -48,84 +48,84 @@ func ramp(tp *enginetest.Tape) (before, after []int) {
 }
 
 // dropDeliveredWeights removes the weights that istiod delivered while the pods became ready.
-func keepBack(tp *enginetest.Tape) {
-	tp.DropAll(append(weights(tp, "drill-canary"), weights(tp, "drill-stable")[1:]...))
+func dropDeliveredWeights(tp *enginetest.Recording) {
+	tp.DropAll(append(deliveredWeightRecords(tp, "drill-canary"), deliveredWeightRecords(tp, "drill-stable")[1:]...))
 }
 
 func TestAlteredRequestsBreakTheirClaims(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		recording string
-		alter     func(tp *enginetest.Tape)
+		alter     func(tp *enginetest.Recording)
 		claim     string
 	}{
-		"one request goes to v2 at a weight of 100": {incident, func(tp *enginetest.Tape) {
-			_, after := ramp(tp)
-			tp.MoveAnswers(after[len(after)/2:][:1], runner.V1, runner.V2, 1)
+		"one request goes to v2 at a weight of 100": {incident, func(tp *enginetest.Recording) {
+			_, after := rampIntervals(tp)
+			tp.MoveResponses(after[len(after)/2:][:1], runner.V1, runner.V2, 1)
 		}, "share"},
-		"one request goes to v1 at a weight of 0": {incident, func(tp *enginetest.Tape) {
-			before, _ := ramp(tp)
-			tp.MoveAnswers(before[:1], runner.V2, runner.V1, 1)
+		"one request goes to v1 at a weight of 0": {incident, func(tp *enginetest.Recording) {
+			before, _ := rampIntervals(tp)
+			tp.MoveResponses(before[:1], runner.V2, runner.V1, 1)
 		}, "share"},
-		"one request goes to v2 when v2 is gone": {incident, func(tp *enginetest.Tape) {
-			tp.MoveAnswers(tp.During(runner.StepQuiet, tp.Requests(driver.GRPC))[10:11], runner.V1, runner.V2, 1)
+		"one request goes to v2 when v2 is gone": {incident, func(tp *enginetest.Recording) {
+			tp.MoveResponses(tp.RequestsDuring(runner.StepQuiet, tp.Requests(driver.GRPCClient))[10:11], runner.V1, runner.V2, 1)
 		}, "share"},
-		"v1 gets ten percent instead of five": {fivePercent, func(tp *enginetest.Tape) {
-			_, after := ramp(tp)
-			tp.MoveAnswers(after, runner.V2, runner.V1, 1)
+		"v1 gets ten percent instead of five": {fivePercent, func(tp *enginetest.Recording) {
+			_, after := rampIntervals(tp)
+			tp.MoveResponses(after, runner.V2, runner.V1, 1)
 		}, "share"},
-		"v2 goes on answering for two seconds": {incident, func(tp *enginetest.Tape) {
-			_, after := ramp(tp)
-			tp.MoveAnswers(after[len(after)-20:], runner.V1, runner.V2, 20)
+		"v2 goes on answering for two seconds": {incident, func(tp *enginetest.Recording) {
+			_, after := rampIntervals(tp)
+			tp.MoveResponses(after[len(after)-20:], runner.V1, runner.V2, 20)
 		}, "weights-agree"},
-		"istiod delivers a weight that nobody has written": {incident, func(tp *enginetest.Tape) {
-			for _, i := range append(weights(tp, "drill-canary")[:1], weights(tp, "drill-stable")[1]) {
+		"istiod delivers a weight that nobody has written": {incident, func(tp *enginetest.Recording) {
+			for _, i := range append(deliveredWeightRecords(tp, "drill-canary")[:1], deliveredWeightRecords(tp, "drill-stable")[1]) {
 				sample := *tp.Facts[i].Sample
 				sample.Value = 50
 				tp.Facts[i].Sample = &sample
 			}
 		}, "weights-agree"},
-		"istiod never delivers what is written": {incident, keepBack, "delivered"},
+		"istiod never delivers what is written": {incident, dropDeliveredWeights, "delivered"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			tape := enginetest.Load(t, c.recording)
-			if v := tape.Verdict(); v.Outcome != judge.Pass {
+			rec := enginetest.Load(t, c.recording)
+			if v := rec.Verdict(); v.Outcome != judge.Pass {
 				t.Fatalf("as it was recorded: %s: %q", v.Outcome, v.Reasons)
 			}
-			c.alter(tape)
-			tape.Breaks(c.claim)
+			c.alter(rec)
+			rec.AssertBreaks(c.claim)
 		})
 	}
 }
 
-func TestWhatIsNotKnownOfRequestsNeverPasses(t *testing.T) {
+func TestMissingRequestDataIsInconclusive(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		alter   func(tp *enginetest.Tape)
+		alter   func(tp *enginetest.Recording)
 		unclear []string
 	}{
-		"the client dies in the midst": {func(tp *enginetest.Tape) {
-			tp.Dies(driver.GRPC, len(tp.Requests(driver.GRPC))*2/3)
+		"the client dies in the midst": {func(tp *enginetest.Recording) {
+			tp.TruncateClient(driver.GRPCClient, len(tp.Requests(driver.GRPCClient))*2/3)
 		}, []string{"share", "weights-agree"}},
-		"an interval of the client is missing": {func(tp *enginetest.Tape) {
-			_, after := ramp(tp)
+		"an interval of the client is missing": {func(tp *enginetest.Recording) {
+			_, after := rampIntervals(tp)
 			tp.Drop(after[len(after)/2])
 		}, []string{"share", "weights-agree"}},
-		"the stream from istiod is down as the weight changes": {func(tp *enginetest.Tape) {
-			i := weights(tp, "drill-canary")[0]
+		"the stream from istiod is down as the weight changes": {func(tp *enginetest.Recording) {
+			i := deliveredWeightRecords(tp, "drill-canary")[0]
 			at := tp.Facts[i].Sample.AtNS
-			keepBack(tp)
-			tp.Facts = slices.Insert(tp.Facts, i, recording.Fact{T: tp.Facts[i].T, Gap: &recording.Gap{
-				Resource: recording.Delivered, FromNS: at - int64(time.Second), ToNS: at + int64(20*time.Second), Reason: "doctored",
+			dropDeliveredWeights(tp)
+			tp.Facts = slices.Insert(tp.Facts, i, recording.Record{T: tp.Facts[i].T, Gap: &recording.Gap{
+				Resource: recording.DeliveredResource, FromNS: at - int64(time.Second), ToNS: at + int64(20*time.Second), Reason: "doctored",
 			}})
 		}, []string{"delivered"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			tape := enginetest.Load(t, incident)
-			c.alter(tape)
-			v := tape.Verdict()
+			rec := enginetest.Load(t, incident)
+			c.alter(rec)
+			v := rec.Verdict()
 			if v.Outcome != judge.Undecided {
 				t.Errorf("outcome %s: %q", v.Outcome, v.Reasons)
 			}
@@ -138,16 +138,16 @@ func TestWhatIsNotKnownOfRequestsNeverPasses(t *testing.T) {
 	}
 }
 
-func TestFaultsOfTheClientAreNotBlamedOnAnybody(t *testing.T) {
+func TestClientRacesDoNotCountAsErrors(t *testing.T) {
 	t.Parallel()
-	tape := enginetest.Load(t, incident)
-	before := tape.Verdict()
-	_, after := ramp(tape)
+	rec := enginetest.Load(t, incident)
+	before := rec.Verdict()
+	_, after := rampIntervals(rec)
 	race := recording.Failure{Cause: recording.ClientRace, Target: "drill-canary", Text: "unknown cluster selected for RPC"}
-	if n := tape.Fail(after[:5], runner.V1, race, 2); n != 10 {
+	if n := rec.FailRequests(after[:5], runner.V1, race, 2); n != 10 {
 		t.Fatalf("%d requests fail, want 10", n)
 	}
-	v := tape.Verdict()
+	v := rec.Verdict()
 	if v.Outcome != judge.Pass {
 		t.Errorf("outcome %s: %q", v.Outcome, v.Reasons)
 	}

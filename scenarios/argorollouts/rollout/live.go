@@ -17,7 +17,7 @@ import (
 // LiveRollout describes a Rollout that existed on a user's cluster before the first move. Versions
 // that take part in the script are named v1, v2 and so on, oldest first. Uninvolved versions get
 // other names.
-type Found struct {
+type LiveRollout struct {
 	// World is the initial state.
 	World rollouts.World `json:"world"`
 	// Hashes maps each version to its pod template hash, including versions deployed later.
@@ -25,22 +25,22 @@ type Found struct {
 	// Route is the name of the VirtualService's only route if the Rollout lists no routes.
 	Route string `json:"route,omitempty"`
 	// Unrecorded maps each resource that was not recorded to the reason.
-	Unseen map[string]string `json:"unseen,omitempty"`
+	Unrecorded map[string]string `json:"unseen,omitempty"`
 	// NoPods is why the recording has no pods of the Rollout, or "" if it has them.
 	NoPods string `json:"noPods,omitempty"`
 	// Losses describes temporary pod losses that did not change the controller's behavior.
 	Losses []string `json:"losses,omitempty"`
 	// MovesOverlap is set if a move happened before the controller had scaled the ReplicaSets for
 	// the previous one.
-	Hasty bool `json:"hasty,omitempty"`
+	MovesOverlap bool `json:"hasty,omitempty"`
 	// StopReason explains why the inferred script ends before the recording does.
-	Cut string `json:"cut,omitempty"`
+	StopReason string `json:"cut,omitempty"`
 	// Truncated is set if the recording ends at an arbitrary write, possibly within a reconcile.
 	Truncated bool `json:"truncated,omitempty"`
 }
 
 // versions returns the initially present versions that take part in the script, oldest first.
-func (f *Found) versions() []string {
+func (f *LiveRollout) versions() []string {
 	var out []string
 	for _, rs := range f.World.Sets {
 		if _, matters := f.Hashes[rs.Version]; matters {
@@ -51,73 +51,73 @@ func (f *Found) versions() []string {
 }
 
 // checkUnchanged rejects replicas or routing parameters that contradict the recorded initial state.
-func (f *Found) unlike(p *Params) error {
-	ro := p.Subject.Object()
+func (f *LiveRollout) checkUnchanged(p *Params) error {
+	ro := p.UserRollout.Object()
 	routed := ro.Spec.Strategy.Canary != nil && ro.Spec.Strategy.Canary.TrafficRouting != nil
 	switch {
 	case ro.Spec.Replicas != nil && int(*ro.Spec.Replicas) != p.Replicas:
-		return scenario.Refuse("replicas", "the Rollout was found with %d", *ro.Spec.Replicas)
+		return scenario.NewFieldError("replicas", "the Rollout was found with %d", *ro.Spec.Replicas)
 	case routed && (rollouts.Routing(p.Routing) == rollouts.RoutingServices) != (ro.Spec.Strategy.Canary.CanaryService != ""):
-		return scenario.Refuse("routing", "the Rollout was found with another one than %s", p.Routing)
+		return scenario.NewFieldError("routing", "the Rollout was found with another one than %s", p.Routing)
 	}
 	return nil
 }
 
 // podTimings lists the timings that are possible on a user's cluster. Tables show the first one.
-var paces = []pace{{}, {together: true}, {prompt: true}, {late: true}, {together: true, late: true}}
+var podTimings = []podTiming{{}, {together: true}, {prompt: true}, {late: true}, {together: true, late: true}}
 
 // predictLive returns the claims that hold for every pod timing, because the script does not
 // control pod readiness on a user's cluster. Notes list the skipped claims with the reason.
-func (p *Params) predictFound(version string, limits map[string]float64) judge.Prediction {
+func (p *Params) predictLive(version string, limits map[string]float64) judge.Prediction {
 	rules, _ := rollouts.RulesFor(version)
-	plan := p.planOf(p.course(rules, pace{}))
-	out, not := plan.Predict(limits), notAsked{}
-	for _, pace := range paces[1:] {
-		if pace.prompt && slices.ContainsFunc(p.Script, func(m Move) bool { return m.Lose != nil }) {
+	plan := p.planOf(p.simulate(rules, podTiming{}))
+	out, not := plan.Predict(limits), skippedClaims{}
+	for _, pace := range podTimings[1:] {
+		if pace.prompt && slices.ContainsFunc(p.Script, func(m ScriptMove) bool { return m.Lose != nil }) {
 			continue
 		}
-		next := p.planOf(p.course(rules, pace)).Predict(limits)
-		not.leave(&out, "they depend on how fast pods become ready", func(claim judge.Claim) bool {
+		next := p.planOf(p.simulate(rules, pace)).Predict(limits)
+		not.skip(&out, "they depend on how fast pods become ready", func(claim judge.Claim) bool {
 			return !slices.ContainsFunc(next.Claims, func(c judge.Claim) bool { return c.ID == claim.ID && reflect.DeepEqual(c.Check, claim.Check) })
 		})
 		for i, g := range next.Guards {
 			*out.Guards[i].Expected = max(*out.Guards[i].Expected, *g.Expected)
 		}
 	}
-	not.leave(&out, "a move came before the controller had answered the one before", func(claim judge.Claim) bool {
-		return p.Found.Hasty && (strings.HasPrefix(claim.ID, "size-") || claim.ID == "most-pods")
+	not.skip(&out, "a move came before the controller had answered the one before", func(claim judge.Claim) bool {
+		return p.Live.MovesOverlap && (strings.HasPrefix(claim.ID, "size-") || claim.ID == "most-pods")
 	})
 	for i := range out.Guards { // guards also cover the part of the recording that has no prediction
 		out.Guards[i].Window.To = ""
 	}
-	if len(p.Found.Losses) == 0 { // otherwise pods could be unavailable for an unrelated reason
-		claims, defs := plan.Short()
+	if len(p.Live.Losses) == 0 { // otherwise pods could be unavailable for an unrelated reason
+		claims, defs := plan.StatusExposureClaims()
 		out.Claims, out.Definitions = append(out.Claims, claims...), append(out.Definitions, defs...)
 	}
-	if n := len(p.Script); p.Found.Truncated && n > 0 && p.Script[n-1].Until != nil {
+	if n := len(p.Script); p.Live.Truncated && n > 0 && p.Script[n-1].Until != nil {
 		// The writes that the model expects next may be missing only because the file ends.
-		not.leave(&out, "a file ends while the controller is still working", func(judge.Claim) bool { return true })
+		not.skip(&out, "a file ends while the controller is still working", func(judge.Claim) bool { return true })
 	}
-	blind := p.Found.unseen(out.Definitions)
+	blind := p.Live.unrecordedSeries(out.Definitions)
 	for _, reason := range slices.Sorted(maps.Keys(blind)) {
-		unseen := blind[reason]
-		not.leave(&out, reason, func(claim judge.Claim) bool {
-			return slices.ContainsFunc(claim.Check.Series(), func(name string) bool { return unseen[name] })
+		unrecorded := blind[reason]
+		not.skip(&out, reason, func(claim judge.Claim) bool {
+			return slices.ContainsFunc(claim.Check.Series(), func(name string) bool { return unrecorded[name] })
 		})
 		out.Guards = slices.DeleteFunc(out.Guards, func(g judge.Guard) bool {
-			if unseen[g.Series] {
+			if unrecorded[g.Series] {
 				not[reason] = append(not[reason], "guard "+g.ID)
 			}
-			return unseen[g.Series]
+			return unrecorded[g.Series]
 		})
 	}
-	if p.Found.NoPods != "" && slices.ContainsFunc(out.Guards, func(g judge.Guard) bool { return g.ID == runner.Nobody }) {
+	if p.Live.NoPods != "" && slices.ContainsFunc(out.Guards, func(g judge.Guard) bool { return g.ID == runner.NoReadyPodTraffic }) {
 		out.Notes = append(out.Notes, fmt.Sprintf("guard %s is based on the status of ReplicaSets, because %s. "+
-			"The status lags behind deleted pods, so the guard can miss a short time without any pod", runner.Nobody, p.Found.NoPods))
+			"The status lags behind deleted pods, so the guard can miss a short time without any pod", runner.NoReadyPodTraffic, p.Live.NoPods))
 	}
 	out.Chart.Marks = nil // marks come from the controller log, which was not recorded
-	if p.Found.Cut != "" {
-		out.Notes = append(out.Notes, "what came later is not judged: "+p.Found.Cut)
+	if p.Live.StopReason != "" {
+		out.Notes = append(out.Notes, "what came later is not judged: "+p.Live.StopReason)
 		// Guards cover the whole recording, but the model has seen only its first part, so it
 		// cannot predict that they stay safe.
 		for i, g := range out.Guards {
@@ -126,15 +126,15 @@ func (p *Params) predictFound(version string, limits map[string]float64) judge.P
 			}
 		}
 	}
-	out.Notes = append(p.production(version, limits), out.Notes...)
-	out.Notes = slices.Concat(not.notes(), out.Notes, p.Found.Losses, p.Subject.Notes, []string{p.Found.names()})
+	out.Notes = append(p.productionNotes(version, limits), out.Notes...)
+	out.Notes = slices.Concat(not.notes(), out.Notes, p.Live.Losses, p.UserRollout.Notes, []string{p.Live.versionLegend()})
 	return out
 }
 
 // skippedClaims lists the IDs of skipped claims by reason.
-type notAsked map[string][]string
+type skippedClaims map[string][]string
 
-func (n notAsked) leave(p *judge.Prediction, reason string, out func(judge.Claim) bool) {
+func (n skippedClaims) skip(p *judge.Prediction, reason string, out func(judge.Claim) bool) {
 	p.Claims = slices.DeleteFunc(p.Claims, func(claim judge.Claim) bool {
 		if !out(claim) {
 			return false
@@ -144,7 +144,7 @@ func (n notAsked) leave(p *judge.Prediction, reason string, out func(judge.Claim
 	})
 }
 
-func (n notAsked) notes() []string {
+func (n skippedClaims) notes() []string {
 	var out []string
 	for _, reason := range slices.Sorted(maps.Keys(n)) {
 		out = append(out, fmt.Sprintf("not asked: %s (%s)", strings.Join(n[reason], ", "), reason))
@@ -154,7 +154,7 @@ func (n notAsked) notes() []string {
 
 // unrecordedSeries returns the names of the series that the recording has no data for, grouped by
 // reason.
-func (f *Found) unseen(defs []series.Definition) map[string]map[string]bool {
+func (f *LiveRollout) unrecordedSeries(defs []series.Definition) map[string]map[string]bool {
 	out := map[string]map[string]bool{}
 	add := func(reason, name string) {
 		if out[reason] == nil {
@@ -168,10 +168,10 @@ func (f *Found) unseen(defs []series.Definition) map[string]map[string]bool {
 			add("the controller's log was not recorded", d.Name)
 		case d.Sample != nil:
 			add("the controller's metrics were not recorded", d.Name)
-		case d.Object != nil && f.Unseen[d.Object.Resource] != "":
-			add(f.Unseen[d.Object.Resource], d.Name)
-		case d.Sum != nil && d.Sum.Unseen == nil && f.Unseen[d.Sum.Resource] != "":
-			add(f.Unseen[d.Sum.Resource], d.Name)
+		case d.Object != nil && f.Unrecorded[d.Object.Resource] != "":
+			add(f.Unrecorded[d.Object.Resource], d.Name)
+		case d.Sum != nil && d.Sum.Default == nil && f.Unrecorded[d.Sum.Resource] != "":
+			add(f.Unrecorded[d.Sum.Resource], d.Name)
 		case d.Derive != nil:
 			for reason, names := range out {
 				if slices.ContainsFunc(d.Derive.Inputs, func(input string) bool { return names[input] }) {
@@ -184,7 +184,7 @@ func (f *Found) unseen(defs []series.Definition) map[string]map[string]bool {
 }
 
 // versionLegend returns a note that maps version names to pod template hashes.
-func (f *Found) names() string {
+func (f *LiveRollout) versionLegend() string {
 	var out []string
 	for _, version := range slices.Sorted(maps.Keys(f.Hashes)) {
 		text := version + " is " + f.Hashes[version]
@@ -197,49 +197,49 @@ func (f *Found) names() string {
 }
 
 // EmptyPlan returns a plan without moves. It describes only the Rollout and its routing objects.
-func (p *Params) Bare() *runner.Plan {
-	plan := &runner.Plan{Own: p.Subject, OnlyRoute: p.Found.Route}
+func (p *Params) EmptyPlan() *runner.RolloutPlan {
+	plan := &runner.RolloutPlan{UserRollout: p.UserRollout, OnlyRoute: p.Live.Route}
 	plan.Spec = p.Model()
 	return plan
 }
 
 // IsSettled reports whether the controller would leave the given state unchanged until a user acts.
 // It also returns the weight that the canary has reached in that state.
-func (p *Params) At(rules rollouts.Rules, found rollouts.World) (rest bool, weight int) {
-	player := rollouts.NewPlayer(rollouts.Resume(rules, p.Model(), found))
-	c := &Course{player: player}
-	before := player.Machine.World()
-	player.Machine.Settle(mostMoves)
-	after := player.Machine.World()
-	return same(before, after) && !c.grow() && !c.elapse(patience), reached(rollouts.Resume(rules, p.Model(), found))
+func (p *Params) IsSettled(rules rollouts.Rules, found rollouts.World) (rest bool, weight int) {
+	simulator := rollouts.NewSimulator(rollouts.Resume(rules, p.Model(), found))
+	c := &Simulation{simulator: simulator}
+	before := simulator.Machine.World()
+	simulator.Machine.Settle(maxModelMoves)
+	after := simulator.Machine.World()
+	return equalIgnoringStatus(before, after) && !c.readyNextPod() && !c.fireNextTimer(maxWaitSeconds), reachedWeight(rollouts.Resume(rules, p.Model(), found))
 }
 
 // SizesAreSettled reports whether the controller would leave the ReplicaSet sizes of the given
 // state unchanged.
-func (p *Params) Sized(rules rollouts.Rules, found rollouts.World) bool {
+func (p *Params) SizesAreSettled(rules rollouts.Rules, found rollouts.World) bool {
 	m := rollouts.Resume(rules, p.Model(), found)
-	m.Settle(mostMoves)
+	m.Settle(maxModelMoves)
 	return slices.EqualFunc(found.Sets, m.Sets(), func(a, b rollouts.ReplicaSet) bool { return a.Size == b.Size })
 }
 
 // ReactsIdentically reports whether the controller reaches the same state from a and b, which
 // differ in pod availability.
-func (p *Params) Same(rules rollouts.Rules, a, b rollouts.World) bool {
+func (p *Params) ReactsIdentically(rules rollouts.Rules, a, b rollouts.World) bool {
 	after := func(w rollouts.World) rollouts.World {
 		m := rollouts.Resume(rules, p.Model(), w)
-		m.Settle(mostMoves)
+		m.Settle(maxModelMoves)
 		out := m.World()
 		for i := range out.Sets {
 			out.Sets[i].Available = 0
 		}
 		return out
 	}
-	return same(after(a), after(b))
+	return equalIgnoringStatus(after(a), after(b))
 }
 
 // equalIgnoringStatus compares two states, ignoring the fields that the controller rewrites
 // routinely.
-func same(a, b rollouts.World) bool {
+func equalIgnoringStatus(a, b rollouts.World) bool {
 	for _, w := range []*rollouts.World{&a, &b} {
 		w.Phase, w.Status.Progress, w.Status.Healthy, w.Status.Counts, w.CanaryService, w.StableService = "", rollouts.Progress{}, false, rollouts.Counts{}, rollouts.Service{}, rollouts.Service{}
 		for i := range w.Sets {

@@ -16,47 +16,47 @@ import (
 
 // Keywords of the moves that take no argument.
 const (
-	Update      = "update"
-	RollBack    = "roll back"
-	Promote     = "promote"
-	PromoteFull = "promote full"
-	SkipStep    = "skip step"
-	SkipAll     = "skip all steps"
-	Abort       = "abort"
-	Retry       = "retry"
+	MoveUpdate      = "update"
+	MoveRollBack    = "roll back"
+	MovePromote     = "promote"
+	MovePromoteFull = "promote full"
+	MoveSkipStep    = "skip step"
+	MoveSkipAll     = "skip all steps"
+	MoveAbort       = "abort"
+	MoveRetry       = "retry"
 	// MoveApplyAgain reapplies the manifest as it was at the last update.
-	Apply = "apply again"
+	MoveApplyAgain = "apply again"
 	// MoveRestartController stops the controller and starts it again.
-	Restart = "restart controller"
+	MoveRestartController = "restart controller"
 	// MoveStopController and MoveKillController leave the Rollout without a controller until
 	// MoveRestartController.
-	Stop = string(rollouts.ActStop)
-	Kill = string(rollouts.ActKill)
+	MoveStopController = string(rollouts.ActStop)
+	MoveKillController = string(rollouts.ActKill)
 	// MoveAnalysisSucceeds and MoveAnalysisFails end the running analysis.
-	Pass = string(rollouts.ActPass)
-	Fail = string(rollouts.ActFail)
+	MoveAnalysisSucceeds = string(rollouts.ActPass)
+	MoveAnalysisFails    = string(rollouts.ActFail)
 	// MoveRestartPods sets spec.restartAt.
-	RestartPods = string(rollouts.ActRestart)
+	MoveRestartPods = string(rollouts.ActRestart)
 	// MoveUnpinStable removes the pod template hash from the selector of the stable or active
 	// Service.
-	Unpin = string(rollouts.ActUnpin)
+	MoveUnpinStable = string(rollouts.ActUnpin)
 	// MoveDropLastWeight removes the last setWeight step.
-	DropWeight = "drop last weight"
+	MoveDropLastWeight = "drop last weight"
 )
 
 // keywords lists all moves that take no argument.
-var words = []string{Update, RollBack, Promote, PromoteFull, SkipStep, SkipAll, Abort, Retry, DropWeight, Apply, RestartPods, Pass, Fail, Unpin, Stop, Kill, Restart}
+var keywords = []string{MoveUpdate, MoveRollBack, MovePromote, MovePromoteFull, MoveSkipStep, MoveSkipAll, MoveAbort, MoveRetry, MoveDropLastWeight, MoveApplyAgain, MoveRestartPods, MoveAnalysisSucceeds, MoveAnalysisFails, MoveUnpinStable, MoveStopController, MoveKillController, MoveRestartController}
 
 // synonyms maps alternative spellings, such as those of the kubectl plugin, to keywords.
 var synonyms = map[string]string{
-	"promote --full": PromoteFull, "promote --skip-current-step": SkipStep, "promote --skip-all-steps": SkipAll, "undo": RollBack, "rollback": RollBack,
-	"restart": RestartPods, "start controller": Restart,
+	"promote --full": MovePromoteFull, "promote --skip-current-step": MoveSkipStep, "promote --skip-all-steps": MoveSkipAll, "undo": MoveRollBack, "rollback": MoveRollBack,
+	"restart": MoveRestartPods, "start controller": MoveRestartController,
 }
 
 // ScriptMove is one entry of a script: a user action or a fault. It is either a keyword or one of
 // the fields of Details.
-type Move struct {
-	Word string
+type ScriptMove struct {
+	Keyword string
 	// Revision is the rollback target. 0 means the previous revision.
 	Revision int
 	Details
@@ -115,19 +115,19 @@ func (p Pods) String() string {
 
 // Roles that a version can have.
 const (
-	Canary = "canary"
-	Stable = "stable"
+	RoleCanary = "canary"
+	RoleStable = "stable"
 )
 
 // ExternalActors returns the actors that can perform a move instead of Reckon. Reckon then waits
 // for the move.
-func Others() []string { return []string{"git", "you"} }
+func ExternalActors() []string { return []string{"git", "you"} }
 
 // Roles returns the valid values of Pods.Of.
-func Roles() []string { return []string{Canary, Stable} }
+func Roles() []string { return []string{RoleCanary, RoleStable} }
 
 // Shape returns the type that describes a move written as a YAML mapping.
-func (Move) Shape() any { return Details{} }
+func (ScriptMove) Shape() any { return Details{} }
 
 const (
 	atOnce = " at once"
@@ -135,16 +135,16 @@ const (
 )
 
 // examples shows the syntax of the moves that take an argument.
-var forms = []string{"lose 3 canary", "regain canary", "scale 20", "load 150", "wait 30s", "controller v1.9.2", "until 25", "roll back to 12"}
+var examples = []string{"lose 3 canary", "regain canary", "scale 20", "load 150", "wait 30s", "controller v1.9.2", "until 25", "roll back to 12"}
 
 // syntaxHint describes the move syntax for error messages.
-func expected() string {
-	return "expected " + strings.Join(words, ", ") + "; one like " + strings.Join(forms, ", ") + `; or {steps: [...]}, {set: {rollbackWindow: 3}}; each but until may end with "by git", "by you" or "at once"`
+func syntaxHint() string {
+	return "expected " + strings.Join(keywords, ", ") + "; one like " + strings.Join(examples, ", ") + `; or {steps: [...]}, {set: {rollbackWindow: 3}}; each but until may end with "by git", "by you" or "at once"`
 }
 
 // UnmarshalJSON parses a keyword, a phrase such as "scale 20", or a mapping with exactly one move
 // field.
-func (m *Move) UnmarshalJSON(text []byte) error {
+func (m *ScriptMove) UnmarshalJSON(text []byte) error {
 	var phrase string
 	if json.Unmarshal(text, &phrase) == nil {
 		out, err := parse(phrase)
@@ -158,12 +158,12 @@ func (m *Move) UnmarshalJSON(text []byte) error {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&out); err != nil {
-		return fmt.Errorf("bad move %s: %s; %s", text, strings.TrimPrefix(err.Error(), "json: "), expected())
+		return fmt.Errorf("bad move %s: %s; %s", text, strings.TrimPrefix(err.Error(), "json: "), syntaxHint())
 	}
 	if out.count() != 1 {
-		return fmt.Errorf("bad move %s: a mapping has exactly one of lose, regain, scale, load, steps, set, wait, controller, until; %s", text, expected())
+		return fmt.Errorf("bad move %s: a mapping has exactly one of lose, regain, scale, load, steps, set, wait, controller, until; %s", text, syntaxHint())
 	}
-	*m = Move{Details: out}
+	*m = ScriptMove{Details: out}
 	return m.check()
 }
 
@@ -178,7 +178,7 @@ func (d Details) count() int {
 }
 
 // check validates the move's arguments.
-func (m Move) check() error {
+func (m ScriptMove) check() error {
 	for _, pods := range []*Pods{m.Lose, m.Regain} {
 		if pods != nil && !slices.Contains(Roles(), pods.Of) {
 			return fmt.Errorf("%q is no version whose pods can be named, expected %s%s", pods.Of, strings.Join(Roles(), " or "), suggest.Hint(pods.Of, Roles()))
@@ -188,14 +188,14 @@ func (m Move) check() error {
 		}
 	}
 	switch {
-	case m.By != "" && !slices.Contains(Others(), m.By):
-		return fmt.Errorf("by %s: expected %s%s", m.By, strings.Join(Others(), " or "), suggest.Hint(m.By, Others()))
+	case m.By != "" && !slices.Contains(ExternalActors(), m.By):
+		return fmt.Errorf("by %s: expected %s%s", m.By, strings.Join(ExternalActors(), " or "), suggest.Hint(m.By, ExternalActors()))
 	case m.Lose != nil && m.Lose.Pods < 1 && m.Lose.Percent == 0:
-		return fmt.Errorf("lose: how many pods? Expected at least 1, such as %q", forms[0])
+		return fmt.Errorf("lose: how many pods? Expected at least 1, such as %q", examples[0])
 	case m.Regain != nil && m.Regain.Pods < 0:
 		return fmt.Errorf("regain: %d is no number of pods", m.Regain.Pods)
-	case m.Scale != nil && (*m.Scale < 0 || *m.Scale > mostReplicas):
-		return fmt.Errorf("scale: %d is no number of replicas, expected 0 to %d", *m.Scale, mostReplicas)
+	case m.Scale != nil && (*m.Scale < 0 || *m.Scale > maxReplicas):
+		return fmt.Errorf("scale: %d is no number of replicas, expected 0 to %d", *m.Scale, maxReplicas)
 	case m.Load != nil && (*m.Load < 1 || *m.Load > 10000):
 		return fmt.Errorf("load: expected 1 to 10000 percent, not %d", *m.Load)
 	case m.Set != nil:
@@ -214,42 +214,42 @@ func (m Move) check() error {
 var fillers = []string{"of", "to", "pod", "pods"}
 
 // parse parses a move written as a keyword or a phrase.
-func parse(phrase string) (Move, error) {
+func parse(phrase string) (ScriptMove, error) {
 	text, now := strings.CutSuffix(strings.Join(strings.Fields(phrase), " "), atOnce)
-	out := Move{Details: Details{AtOnce: now}}
+	out := ScriptMove{Details: Details{AtOnce: now}}
 	if rest, who, given := strings.Cut(text, by); given {
 		text, out.By = rest, who
 	}
 	if synonym, ok := synonyms[text]; ok {
 		text = synonym
 	}
-	if slices.Contains(words, text) {
-		out.Word = text
+	if slices.Contains(keywords, text) {
+		out.Keyword = text
 		return out, out.check()
 	}
-	if revision, ok := strings.CutPrefix(text, RollBack+" to "); ok {
+	if revision, ok := strings.CutPrefix(text, MoveRollBack+" to "); ok {
 		n, err := strconv.Atoi(revision)
 		if err != nil || n < 1 {
-			return Move{}, fmt.Errorf("roll back to %s: expected a revision, such as %q", revision, RollBack+" to 12")
+			return ScriptMove{}, fmt.Errorf("roll back to %s: expected a revision, such as %q", revision, MoveRollBack+" to 12")
 		}
-		out.Word, out.Revision = RollBack, n
+		out.Keyword, out.Revision = MoveRollBack, n
 		return out, out.check()
 	}
 	verb, rest, _ := strings.Cut(text, " ")
 	args := slices.DeleteFunc(strings.Fields(rest), func(word string) bool { return slices.Contains(fillers, word) })
-	if err := out.phrase(verb, args); err != nil {
-		return Move{}, err
+	if err := out.parsePhrase(verb, args); err != nil {
+		return ScriptMove{}, err
 	}
 	return out, out.check()
 }
 
 // parsePhrase parses a move that consists of a verb and its arguments.
-func (m *Move) phrase(verb string, args []string) error {
+func (m *ScriptMove) parsePhrase(verb string, args []string) error {
 	switch verb {
 	case "lose", "regain":
-		pods, err := podsOf(args)
+		pods, err := parsePods(args)
 		if err != nil {
-			return fmt.Errorf("%s: %w, expected one like %q", verb, err, forms[0])
+			return fmt.Errorf("%s: %w, expected one like %q", verb, err, examples[0])
 		}
 		if verb == "lose" {
 			m.Lose = pods
@@ -286,11 +286,11 @@ func (m *Move) phrase(verb string, args []string) error {
 		return nil
 	}
 	text := strings.Join(append([]string{verb}, args...), " ")
-	return fmt.Errorf("%q is no move%s; %s", text, suggest.Hint(text, append(slices.Clone(words), "lose", "regain", "scale", "load", "wait", "until", "controller")), expected())
+	return fmt.Errorf("%q is no move%s; %s", text, suggest.Hint(text, append(slices.Clone(keywords), "lose", "regain", "scale", "load", "wait", "until", "controller")), syntaxHint())
 }
 
 // parsePods parses "3 canary", "canary 3", "80% canary" or "canary".
-func podsOf(args []string) (*Pods, error) {
+func parsePods(args []string) (*Pods, error) {
 	var out Pods
 	for _, arg := range strings.Fields(strings.ReplaceAll(strings.Join(args, " "), " %", "%")) {
 		digits, percent := strings.CutSuffix(arg, "%")
@@ -315,7 +315,7 @@ func podsOf(args []string) (*Pods, error) {
 }
 
 // MarshalJSON encodes the move as a phrase, or as a mapping if it has no phrase form.
-func (m Move) MarshalJSON() ([]byte, error) {
+func (m ScriptMove) MarshalJSON() ([]byte, error) {
 	if m.Steps != nil || m.Set != nil {
 		return json.Marshal(m.Details)
 	}
@@ -323,11 +323,11 @@ func (m Move) MarshalJSON() ([]byte, error) {
 }
 
 // String returns the move as a phrase.
-func (m Move) String() string {
-	text := m.Word
+func (m ScriptMove) String() string {
+	text := m.Keyword
 	switch {
 	case m.Revision > 0:
-		text = fmt.Sprintf("%s to %d", m.Word, m.Revision)
+		text = fmt.Sprintf("%s to %d", m.Keyword, m.Revision)
 	case m.Lose != nil:
 		text = "lose " + m.Lose.String()
 	case m.Regain != nil:
@@ -357,13 +357,13 @@ func (m Move) String() string {
 }
 
 // AffectsController reports whether the move stops or starts the controller.
-func (m Move) OfController() bool {
-	return m.Controller != "" || m.Word == Restart || m.Word == Stop || m.Word == Kill
+func (m ScriptMove) AffectsController() bool {
+	return m.Controller != "" || m.Keyword == MoveRestartController || m.Keyword == MoveStopController || m.Keyword == MoveKillController
 }
 
 // Keywords returns the moves that take no argument.
-func Words() []string { return slices.Clone(words) }
+func Keywords() []string { return slices.Clone(keywords) }
 
 // MovePattern is a regular expression that matches move phrases. Editors use it through the JSON
 // schema.
-const Pattern = `^(((update|roll ?back|undo|roll back to [0-9]+|promote( (--)?full| --skip-(current-step|all-steps))?|skip (step|all steps)|abort|retry|drop last weight|apply again|restart( pods)?|analysis (passes|fails)|unpin stable|load [0-9]+%?|(restart|start|stop|kill) controller|controller [^ ]+|(lose|regain)( [0-9]+( ?%)?)?( (pods?|of))* (canary|stable)( pods?)?|scale( to)? [0-9]+|wait [0-9a-zµ.]+)( by (git|you))?( at once)?)|until [0-9]+%?)$`
+const MovePattern = `^(((update|roll ?back|undo|roll back to [0-9]+|promote( (--)?full| --skip-(current-step|all-steps))?|skip (step|all steps)|abort|retry|drop last weight|apply again|restart( pods)?|analysis (passes|fails)|unpin stable|load [0-9]+%?|(restart|start|stop|kill) controller|controller [^ ]+|(lose|regain)( [0-9]+( ?%)?)?( (pods?|of))* (canary|stable)( pods?)?|scale( to)? [0-9]+|wait [0-9a-zµ.]+)( by (git|you))?( at once)?)|until [0-9]+%?)$`

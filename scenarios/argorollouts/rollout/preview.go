@@ -9,7 +9,7 @@ import (
 )
 
 // WithScript returns a copy of p with a different script.
-func (p *Params) On(script Script) *Params {
+func (p *Params) WithScript(script Script) *Params {
 	out := *p
 	out.Script = script
 	return &out
@@ -17,12 +17,12 @@ func (p *Params) On(script Script) *Params {
 
 // WithReplicas returns a copy of p with a different replica count. It assumes that a live Rollout
 // is fully promoted and idle.
-func (p *Params) Scaled(replicas int) *Params {
+func (p *Params) WithReplicas(replicas int) *Params {
 	out := *p
-	if out.Replicas = replicas; p.Found == nil {
+	if out.Replicas = replicas; p.Live == nil {
 		return &out
 	}
-	found := *p.Found
+	found := *p.Live
 	found.World.Sets = slices.Clone(found.World.Sets)
 	for i := range found.World.Sets {
 		if rs := &found.World.Sets[i]; rs.Size == p.Replicas && p.Replicas > 0 {
@@ -30,28 +30,28 @@ func (p *Params) Scaled(replicas int) *Params {
 			found.World.Status.Counts = rollouts.Counts{Replicas: replicas, Updated: replicas, Available: replicas}
 		}
 	}
-	out.Found = &found
+	out.Live = &found
 	return &out
 }
 
 // PredictGuards returns the guards with the worst values that the model predicts for the script.
-func (p *Params) Worst(version string, limits map[string]float64) ([]judge.Guard, error) {
+func (p *Params) PredictGuards(version string, limits map[string]float64) ([]judge.Guard, error) {
 	scriptOnly := *p
-	if p.Found != nil { // what a recording holds after the script does not matter here
-		scriptOnly.Found = new(*p.Found)
-		scriptOnly.Found.Cut = ""
+	if p.Live != nil { // what a recording holds after the script does not matter here
+		scriptOnly.Live = new(*p.Live)
+		scriptOnly.Live.StopReason = ""
 	}
 	out, err := Scenario{}.Predict(scenario.Input{Params: &scriptOnly, Versions: map[string]string{scenario.ArgoRollouts: version}, Guards: limits})
 	return out.Guards, err
 }
 
 // CurrentGuards returns the guards with their values in the initial state.
-func (p *Params) Now(rules rollouts.Rules, limits map[string]float64) []judge.Guard {
-	return p.planOf(p.On(nil).course(rules, pace{})).Guarded(limits)
+func (p *Params) CurrentGuards(rules rollouts.Rules, limits map[string]float64) []judge.Guard {
+	return p.planOf(p.WithScript(nil).simulate(rules, podTiming{})).PredictGuards(limits)
 }
 
 // PhaseTiming is the predicted timing of one script phase.
-type Timing struct {
+type PhaseTiming struct {
 	// Seconds is the time spent in pauses and scale-down delays. It excludes pod start-up.
 	Seconds int
 	// Idle reports that no update is in progress when the phase starts.
@@ -59,51 +59,51 @@ type Timing struct {
 }
 
 // Timings returns the predicted timing of each script phase.
-func (p *Params) Timings(version string) []Timing {
+func (p *Params) Timings(version string) []PhaseTiming {
 	rules, _ := rollouts.RulesFor(version)
-	c := p.On(nil).course(rules, pace{})
-	var out []Timing
-	for _, leg := range p.Script.Legs() {
+	c := p.WithScript(nil).simulate(rules, podTiming{})
+	var out []PhaseTiming
+	for _, phase := range p.Script.Phases() {
 		start, status := c.Machine().World().Now, c.Machine().Status()
-		if c.Take(leg.Move); !leg.Hurried {
-			c.Follow(leg.Until)
+		if c.ApplyMove(phase.Move); !phase.SkipWait {
+			c.Advance(phase.Until)
 		}
-		out = append(out, Timing{Seconds: c.Machine().World().Now - start, Idle: status.Stable == status.Current})
+		out = append(out, PhaseTiming{Seconds: c.Machine().World().Now - start, Idle: status.Stable == status.Current})
 	}
 	return out
 }
 
 // InterruptedState is the state in which the Rollout settles if the script stops after a given
 // move.
-type Left struct {
+type InterruptedState struct {
 	// Move is the last move that was applied.
-	Move           Move
-	Stable, Wanted string
-	Weight         int
-	Aborted        bool
+	Move            ScriptMove
+	Stable, Desired string
+	Weight          int
+	Aborted         bool
 	// Guards holds the guard values in the settled state.
 	Guards []judge.Guard
 }
 
 // InterruptedStates returns the settled state after each move of the script, skipping "until"
 // entries.
-func (p *Params) Lefts(version string, limits map[string]float64) []Left {
+func (p *Params) InterruptedStates(version string, limits map[string]float64) []InterruptedState {
 	rules, _ := rollouts.RulesFor(version)
-	var out []Left
+	var out []InterruptedState
 	for i, move := range p.Script {
 		if move.Until != nil {
 			continue
 		}
-		c := p.On(p.Script[:i+1]).course(rules, pace{})
-		after := p.On(nil)
+		c := p.WithScript(p.Script[:i+1]).simulate(rules, podTiming{})
+		after := p.WithScript(nil)
 		after.Replicas, after.Steps = c.Machine().Spec().Replicas, c.steps
-		after.Found = &Found{World: c.Machine().World(), Hashes: map[string]string{}, Route: p.Found.Route}
-		for _, rs := range after.Found.World.Sets {
-			after.Found.Hashes[rs.Version] = p.Found.Hashes[rs.Version]
+		after.Live = &LiveRollout{World: c.Machine().World(), Hashes: map[string]string{}, Route: p.Live.Route}
+		for _, rs := range after.Live.World.Sets {
+			after.Live.Hashes[rs.Version] = p.Live.Hashes[rs.Version]
 		}
 		status := c.Machine().Status()
-		out = append(out, Left{
-			Move: move, Stable: status.Stable, Wanted: status.Current, Weight: reached(c.Machine()), Aborted: status.Abort, Guards: after.Now(rules, limits),
+		out = append(out, InterruptedState{
+			Move: move, Stable: status.Stable, Desired: status.Current, Weight: reachedWeight(c.Machine()), Aborted: status.Abort, Guards: after.CurrentGuards(rules, limits),
 		})
 	}
 	return out

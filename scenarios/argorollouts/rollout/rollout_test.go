@@ -44,7 +44,7 @@ var cells = []string{
 }
 
 // paramsWith returns the scenario's defaults with the given YAML overrides.
-func with(t testing.TB, params string) any {
+func paramsWith(t testing.TB, params string) any {
 	t.Helper()
 	out := rollout.Scenario{}.Defaults()
 	doc, err := strictyaml.Parse("params", []byte(params))
@@ -59,31 +59,31 @@ func with(t testing.TB, params string) any {
 
 func predict(t testing.TB, params, version string) judge.Prediction {
 	t.Helper()
-	p, in := with(t, params), map[string]string{scenario.ArgoRollouts: version}
+	p, in := paramsWith(t, params), map[string]string{scenario.ArgoRollouts: version}
 	if err := (rollout.Scenario{}).Check(p, in); err != nil {
 		t.Fatalf("%s on %s: %v", params, version, err)
 	}
-	out, err := rollout.Scenario{}.Predict(scenario.Input{Params: p, On: cluster.Offered(cluster.Embedded), Versions: in})
+	out, err := rollout.Scenario{}.Predict(scenario.Input{Params: p, Capabilities: cluster.CapabilitiesOf(cluster.Embedded), Versions: in})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return out
 }
 
-func TestEveryPredictionReadsDefinedSeriesOnlyAndHasItsBasis(t *testing.T) {
+func TestPredictionsUseDefinedSeriesAndCiteSources(t *testing.T) {
 	t.Parallel()
 	for _, params := range cells {
 		for _, version := range versions {
 			p := predict(t, params, version)
-			scenariotest.ReadsDefinedSeries(t, params+" "+version, p)
-			scenariotest.HasBasis(t, params+" "+version, p)
+			scenariotest.CheckSeriesDefined(t, params+" "+version, p)
+			scenariotest.CheckWellFormed(t, params+" "+version, p)
 		}
 	}
 }
 
 // TestPredictionsMatchGoldenFile checks each script's prediction. Releases with the same prediction
 // are grouped.
-func TestAnswerKeysMatchTheirGoldenFile(t *testing.T) {
+func TestPredictionsMatchGoldenFile(t *testing.T) {
 	t.Parallel()
 	var b strings.Builder
 	for _, params := range cells {
@@ -123,26 +123,26 @@ func text(p judge.Prediction) string {
 
 func TestMovesAreReadAndWritten(t *testing.T) {
 	t.Parallel()
-	canary3 := &rollout.Pods{Pods: 3, Of: rollout.Canary}
+	canary3 := &rollout.Pods{Pods: 3, Of: rollout.RoleCanary}
 	for written, c := range map[string]struct {
-		want rollout.Move
+		want rollout.ScriptMove
 		as   string // the expected encoding; "" means the same as the input
 	}{
-		`"update"`:                            {rollout.Move{Word: rollout.Update}, ""},
-		`"promote --full"`:                    {rollout.Move{Word: rollout.PromoteFull}, `"promote full"`},
-		`"rollback"`:                          {rollout.Move{Word: rollout.RollBack}, `"roll back"`},
-		`"abort  at once"`:                    {rollout.Move{Word: rollout.Abort, Details: rollout.Details{AtOnce: true}}, `"abort at once"`},
-		`"lose 3 canary"`:                     {rollout.Move{Details: rollout.Details{Lose: canary3}}, ""},
-		`"lose 3 of canary"`:                  {rollout.Move{Details: rollout.Details{Lose: canary3}}, `"lose 3 canary"`},
-		`{"lose":{"pods":3,"of":"canary"}}`:   {rollout.Move{Details: rollout.Details{Lose: canary3}}, `"lose 3 canary"`},
-		`"regain stable"`:                     {rollout.Move{Details: rollout.Details{Regain: &rollout.Pods{Of: rollout.Stable}}}, ""},
-		`"scale to 20 at once"`:               {rollout.Move{Details: rollout.Details{Scale: new(20), AtOnce: true}}, `"scale 20 at once"`},
-		`{"scale":20,"atOnce":true}`:          {rollout.Move{Details: rollout.Details{Scale: new(20), AtOnce: true}}, `"scale 20 at once"`},
-		`"until 25%"`:                         {rollout.Move{Details: rollout.Details{Until: new(25)}}, `"until 25"`},
-		`{"steps":[{"setWeight":5}]}`:         {with(t, `{script: [{steps: [5]}]}`).(*rollout.Params).Script[0], ""},
-		`{"steps":[{"pause":{}},"analysis"]}`: {with(t, `{script: [{steps: [pause forever, {analysis: {}}]}]}`).(*rollout.Params).Script[0], `{"steps":[{"pause":{}},{"analysis":{}}]}`},
+		`"update"`:                            {rollout.ScriptMove{Keyword: rollout.MoveUpdate}, ""},
+		`"promote --full"`:                    {rollout.ScriptMove{Keyword: rollout.MovePromoteFull}, `"promote full"`},
+		`"rollback"`:                          {rollout.ScriptMove{Keyword: rollout.MoveRollBack}, `"roll back"`},
+		`"abort  at once"`:                    {rollout.ScriptMove{Keyword: rollout.MoveAbort, Details: rollout.Details{AtOnce: true}}, `"abort at once"`},
+		`"lose 3 canary"`:                     {rollout.ScriptMove{Details: rollout.Details{Lose: canary3}}, ""},
+		`"lose 3 of canary"`:                  {rollout.ScriptMove{Details: rollout.Details{Lose: canary3}}, `"lose 3 canary"`},
+		`{"lose":{"pods":3,"of":"canary"}}`:   {rollout.ScriptMove{Details: rollout.Details{Lose: canary3}}, `"lose 3 canary"`},
+		`"regain stable"`:                     {rollout.ScriptMove{Details: rollout.Details{Regain: &rollout.Pods{Of: rollout.RoleStable}}}, ""},
+		`"scale to 20 at once"`:               {rollout.ScriptMove{Details: rollout.Details{Scale: new(20), AtOnce: true}}, `"scale 20 at once"`},
+		`{"scale":20,"atOnce":true}`:          {rollout.ScriptMove{Details: rollout.Details{Scale: new(20), AtOnce: true}}, `"scale 20 at once"`},
+		`"until 25%"`:                         {rollout.ScriptMove{Details: rollout.Details{Until: new(25)}}, `"until 25"`},
+		`{"steps":[{"setWeight":5}]}`:         {paramsWith(t, `{script: [{steps: [5]}]}`).(*rollout.Params).Script[0], ""},
+		`{"steps":[{"pause":{}},"analysis"]}`: {paramsWith(t, `{script: [{steps: [pause forever, {analysis: {}}]}]}`).(*rollout.Params).Script[0], `{"steps":[{"pause":{}},{"analysis":{}}]}`},
 	} {
-		var got rollout.Move
+		var got rollout.ScriptMove
 		if err := json.Unmarshal([]byte(written), &got); err != nil || !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s is %+v, error %v", written, got, err)
 			continue
@@ -162,23 +162,23 @@ func TestAPercentageOfPodsIsRoundedUp(t *testing.T) {
 		"lose 80% stable": 8, "lose 25 % of stable": 3, "lose 1% stable": 1, "{lose: {percent: 100, of: stable}}": 10,
 		"lose 80% stable, regain 50% stable": 4,
 	} {
-		p := with(t, "{replicas: 10, script: ["+script+"]}").(*rollout.Params)
+		p := paramsWith(t, "{replicas: 10, script: ["+script+"]}").(*rollout.Params)
 		rules, _ := rollouts.RulesFor("v1.8.2")
-		c := rollout.NewCourse(rules, p.Model())
+		c := rollout.NewSimulation(rules, p.Model())
 		for _, m := range p.Script {
-			var reread rollout.Move
+			var reread rollout.ScriptMove
 			if raw, _ := json.Marshal(m); json.Unmarshal(raw, &reread) != nil {
 				t.Fatalf("%s cannot be read back", raw)
 			}
-			c.Take(reread)
+			c.ApplyMove(reread)
 		}
-		if got := c.Lost("v1"); got != want {
+		if got := c.LostPods("v1"); got != want {
 			t.Errorf("%s: %d pods are lost, want %d", script, got, want)
 		}
 	}
 }
 
-func TestMistakesNameTheirPlaceAndTheNearestWord(t *testing.T) {
+func TestSyntaxErrorsGiveLocationAndSuggestion(t *testing.T) {
 	t.Parallel()
 	for script, want := range map[string]string{
 		"- update\n- abrot":                `p:3: script[1]: "abrot" is no move, did you mean "abort"?`,
@@ -210,7 +210,7 @@ func TestMistakesNameTheirPlaceAndTheNearestWord(t *testing.T) {
 	}
 }
 
-func TestParametersThatCannotBeUsedAreRefused(t *testing.T) {
+func TestInvalidParametersAreRejected(t *testing.T) {
 	t.Parallel()
 	for params, want := range map[string]string{
 		`{script: []}`:               "script: has no move",
@@ -221,21 +221,21 @@ func TestParametersThatCannotBeUsedAreRefused(t *testing.T) {
 		`{script: [update, abort, retry at once]}`:                        "script[2]: retry at once: the delay of a scale-down ends by itself after 5 s",
 		`{quiet: 1s}`: "quiet: 1s is too short, expected 5s",
 	} {
-		err := rollout.Scenario{}.Check(with(t, params), map[string]string{scenario.ArgoRollouts: "v1.8.2"})
+		err := rollout.Scenario{}.Check(paramsWith(t, params), map[string]string{scenario.ArgoRollouts: "v1.8.2"})
 		if err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s: error %v, want %s", params, err, want)
 		}
 	}
 }
 
-func TestReleasesAreThoseOfTheScript(t *testing.T) {
+func TestReleasesListsControllersInScript(t *testing.T) {
 	t.Parallel()
 	for script, want := range map[string][]string{
 		`[update]`:             nil,
 		`[restart controller]`: {""},
 		`[controller v1.9.2, update, restart controller, controller v1.8.3, controller v1.9.2]`: {"", "v1.8.3", "v1.9.2"},
 	} {
-		if got := (rollout.Scenario{}).Releases(with(t, "{script: "+script+"}"))[scenario.ArgoRollouts]; !reflect.DeepEqual(got, want) {
+		if got := (rollout.Scenario{}).Releases(paramsWith(t, "{script: "+script+"}"))[scenario.ArgoRollouts]; !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: %q, want %q", script, got, want)
 		}
 	}
@@ -248,7 +248,7 @@ func FuzzMove(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		var move, again rollout.Move
+		var move, again rollout.ScriptMove
 		if err := move.UnmarshalJSON([]byte(text)); err != nil {
 			if strings.ContainsAny(err.Error(), "\n\r") && !strings.ContainsAny(text, "\n\r") {
 				t.Errorf("the error has more than one line: %q", err)
@@ -267,16 +267,16 @@ func FuzzMove(f *testing.F) {
 
 // Without the second pause the update finishes before a pod can be lost. That must not be suggested
 // as a way to make the drill safe.
-func TestNoHintIsSafeBecauseTheScriptIsInVain(t *testing.T) {
+func TestHintsIgnoreChangesThatMakeMovesNoOps(t *testing.T) {
 	t.Parallel()
 	const script = `replicas: 12, script: [update, promote, lose 3 canary, abort, retry]`
-	if over := predict(t, `{steps: [10, pause forever, 25], `+script+`}`, "v1.8.2"); over.InVain != 3 {
-		t.Errorf("%d moves are in vain after the update is over, want 3", over.InVain)
+	if over := predict(t, `{steps: [10, pause forever, 25], `+script+`}`, "v1.8.2"); over.NoOpMoves != 3 {
+		t.Errorf("%d moves are in vain after the update is over, want 3", over.NoOpMoves)
 	}
 	params := `{steps: [10, pause forever, 25, pause forever], ` + script + `}`
-	in := scenario.Input{Params: with(t, params), Versions: map[string]string{scenario.ArgoRollouts: "v1.8.2"}, On: cluster.Offered(cluster.Embedded)}
-	for _, turn := range scenario.Turns(rollout.Scenario{}, in, predict(t, params, "v1.8.2")) {
-		if turn.Then == "[10, pause forever, 25]" {
+	in := scenario.Input{Params: paramsWith(t, params), Versions: map[string]string{scenario.ArgoRollouts: "v1.8.2"}, Capabilities: cluster.CapabilitiesOf(cluster.Embedded)}
+	for _, turn := range scenario.FindDecisiveParams(rollout.Scenario{}, in, predict(t, params, "v1.8.2")) {
+		if turn.Alternative == "[10, pause forever, 25]" {
 			t.Errorf("%+v", turn)
 		}
 	}

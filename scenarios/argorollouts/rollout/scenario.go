@@ -18,7 +18,7 @@ import (
 )
 
 // maxReplicas equals the upper bound of the replicas parameter.
-const mostReplicas = 500
+const maxReplicas = 500
 
 // maxScriptMoves limits a written script: the time to simulate it grows faster than its length.
 const maxScriptMoves = 200
@@ -38,26 +38,26 @@ type Params struct {
 	Quiet                scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 	ProductionReplicas   int               `json:"productionReplicas,omitempty" asked:"yes" min:"0" max:"1000" doc:"replicas in production: a note tells the guards' worst with so many; 0: none does"`
 	// Live is set if the Rollout already existed on a user's cluster.
-	Found *Found `json:"found,omitempty" derived:"yes"`
+	Live *LiveRollout `json:"found,omitempty" derived:"yes"`
 }
 
 // Script is an ordered list of moves.
-type Script []Move
+type Script []ScriptMove
 
 // endsAnalyses reports whether the script specifies how analyses end. If it does not, they succeed
 // immediately.
-func (s Script) analyses() bool {
-	return slices.ContainsFunc(s, func(m Move) bool { return m.Word == Pass || m.Word == Fail })
+func (s Script) endsAnalyses() bool {
+	return slices.ContainsFunc(s, func(m ScriptMove) bool { return m.Keyword == MoveAnalysisSucceeds || m.Keyword == MoveAnalysisFails })
 }
 
 // Scenario implements the rollout scenario.
 type Scenario struct{ runner.Base }
 
 var (
-	_ scenario.Scenario   = Scenario{}
-	_ scenario.GuardNames = Scenario{}
-	_ scenario.Upgrader   = Scenario{}
-	_ scenario.Quick      = Scenario{}
+	_ scenario.Scenario       = Scenario{}
+	_ scenario.GuardProvider  = Scenario{}
+	_ scenario.Upgrader       = Scenario{}
+	_ scenario.QuickPredictor = Scenario{}
 )
 
 func (Scenario) Name() string { return "rollout" }
@@ -71,7 +71,7 @@ func (Scenario) Summary() string {
 func (Scenario) Releases(params any) map[string][]string {
 	var out []string
 	for _, move := range params.(*Params).Script {
-		if move.OfController() {
+		if move.AffectsController() {
 			out = append(out, move.Controller)
 		}
 	}
@@ -93,9 +93,9 @@ func (Scenario) Needs(params any) cluster.Capabilities {
 }
 
 func (Scenario) Defaults() any {
-	c := runner.DefaultCanary()
+	c := runner.DefaultCanaryParams()
 	return &Params{
-		Script:   Script{{Word: Update}, {Details: Details{Lose: &Pods{Pods: 3, Of: Canary}}}, {Word: Abort}, {Word: Retry}, {Word: Promote}},
+		Script:   Script{{Keyword: MoveUpdate}, {Details: Details{Lose: &Pods{Pods: 3, Of: RoleCanary}}}, {Keyword: MoveAbort}, {Keyword: MoveRetry}, {Keyword: MovePromote}},
 		Replicas: c.Replicas, Steps: c.Steps, Routing: c.Routing, ScaleDownDelay: c.ScaleDownDelay, AbortDelay: 5,
 		Quiet: scenario.Duration(10 * time.Second),
 	}
@@ -104,19 +104,19 @@ func (Scenario) Defaults() any {
 // Remarks returns notes on the steps and on the user's manifest.
 func (p *Params) Remarks() []string {
 	notes := p.Steps.Notes()
-	if p.Script.analyses() {
-		_, notes = p.Steps.Analysed()
+	if p.Script.endsAnalyses() {
+		_, notes = p.Steps.ModelWithAnalyses()
 	}
 	return slices.Concat(notes, p.Manifest.Remarks(), p.Replacements())
 }
 
 // Check rejects an invalid script and parameters that the controller would reject.
-func (p *Params) Check(on runner.Setting) error {
+func (p *Params) Check(on runner.Environment) error {
 	if len(p.Script) == 0 {
-		return scenario.Refuse("script", "has no move; %s", expected())
+		return scenario.NewFieldError("script", "has no move; %s", syntaxHint())
 	}
-	if len(p.Script) > maxScriptMoves && p.Found == nil {
-		return scenario.Refuse("script", "%d moves exceed the limit of %d; split the script", len(p.Script), maxScriptMoves)
+	if len(p.Script) > maxScriptMoves && p.Live == nil {
+		return scenario.NewFieldError("script", "%d moves exceed the limit of %d; split the script", len(p.Script), maxScriptMoves)
 	}
 	for i, move := range p.Script {
 		if move.Steps != nil {
@@ -125,76 +125,76 @@ func (p *Params) Check(on runner.Setting) error {
 			}
 		}
 		if move.Until != nil && (i == 0 || p.Script[i-1].Until != nil) {
-			return scenario.Refuse(fmt.Sprintf("script[%d]", i), "%s: expected after a move, such as [update, until 25, abort]", move)
+			return scenario.NewFieldError(fmt.Sprintf("script[%d]", i), "%s: expected after a move, such as [update, until 25, abort]", move)
 		}
 	}
-	if err := cmp.Or(p.Steps.Check(), on.CheckMinPods(p.MinPodsPerReplicaSet, p.Replicas)); err != nil || p.Found == nil {
+	if err := cmp.Or(p.Steps.Check(), on.CheckMinPods(p.MinPodsPerReplicaSet, p.Replicas)); err != nil || p.Live == nil {
 		return err
 	}
-	return p.Found.unlike(p)
+	return p.Live.checkUnchanged(p)
 }
 
 // Plan simulates the script.
-func (p *Params) Plan(on runner.Setting) *runner.Plan {
-	c := p.course(on.Rules, pace{})
+func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
+	c := p.simulate(on.Rules, podTiming{})
 	plan := p.planOf(c)
-	if p.Found == nil { // a script inferred from a recording has already happened, so it is never rejected
-		plan.Refused = cmp.Or(c.refused, plan.Rests(on.Version))
+	if p.Live == nil { // a script inferred from a recording has already happened, so it is never rejected
+		plan.ValidationErr = cmp.Or(c.validationErr, plan.CheckSettles(on.Version))
 	}
-	if _, asked := on.Guards[Usage]; asked && c.look == nil {
+	if _, requested := on.Guards[UsageGuard]; requested && c.hpaSync == nil {
 		plan.Notes = append(plan.Notes, "guard usage is not judged: the script has no load")
 	}
-	if c.look != nil {
-		plan.Ask = func(out *judge.Prediction) {
-			out.Claims = plan.Traced()
-			c.look.ask(plan, on.Guards, out)
+	if c.hpaSync != nil {
+		plan.AddClaims = func(out *judge.Prediction) {
+			out.Claims = plan.TraceClaims()
+			c.hpaSync.addTo(plan, on.Guards, out)
 		}
 	}
 	return plan
 }
 
-func (p *Params) planOf(c *Course) *runner.Plan {
-	plan := runner.NewPlan(c.player.Play(), p.Quiet)
+func (p *Params) planOf(c *Simulation) *runner.RolloutPlan {
+	plan := runner.NewPlan(c.simulator.Result(), p.Quiet)
 	plan.Versions, plan.Notes = c.versions, append(plan.Notes, c.notes...)
-	plan.Own, plan.InVain = p.Subject, c.vain
-	if p.Found != nil {
-		plan.Hashes, plan.OnlyRoute = p.Found.Hashes, p.Found.Route
+	plan.UserRollout, plan.NoOpMoves = p.UserRollout, c.noOpMoves
+	if p.Live != nil {
+		plan.Hashes, plan.OnlyRoute = p.Live.Hashes, p.Live.Route
 	}
 	return plan
 }
 
-// Answer validates the parameters and returns the claims and guards, using a single simulation.
-func (s Scenario) Answer(in scenario.Input) (judge.Prediction, error) {
-	p, on := in.Params.(*Params), runner.SettingOf(in)
-	if p.Found == nil {
-		return s.Base.Answer(in)
+// PredictQuickly validates the parameters and returns the claims and guards, using a single simulation.
+func (s Scenario) PredictQuickly(in scenario.Input) (judge.Prediction, error) {
+	p, on := in.Params.(*Params), runner.NewEnvironment(in)
+	if p.Live == nil {
+		return s.Base.PredictQuickly(in)
 	}
 	if err := p.Check(on); err != nil {
 		return judge.Prediction{}, err
 	}
-	return p.predictFound(on.Version, in.Guards), nil
+	return p.predictLive(on.Version, in.Guards), nil
 }
 
 // Predict simulates the script on the model of the release under test.
 func (s Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p, version := in.Params.(*Params), in.Versions[scenario.ArgoRollouts]
-	if p.Found != nil {
-		return p.predictFound(version, in.Guards), nil
+	if p.Live != nil {
+		return p.predictLive(version, in.Guards), nil
 	}
 	out, err := s.Base.Predict(in)
-	out.Notes = append(p.production(version, in.Guards), out.Notes...)
+	out.Notes = append(p.productionNotes(version, in.Guards), out.Notes...)
 	return out, err
 }
 
 // productionNotes reports the predicted guard values at the production replica count, because a
 // small Rollout can hide the overload that a weight causes.
-func (p *Params) production(version string, limits map[string]float64) []string {
+func (p *Params) productionNotes(version string, limits map[string]float64) []string {
 	if p.ProductionReplicas == 0 {
 		return nil
 	}
-	there := p.Scaled(p.ProductionReplicas)
+	there := p.WithReplicas(p.ProductionReplicas)
 	there.ProductionReplicas = 0
-	guards, err := there.Worst(version, limits)
+	guards, err := there.PredictGuards(version, limits)
 	if err != nil {
 		return []string{fmt.Sprintf("with the %d replicas of production: %v", p.ProductionReplicas, err)}
 	}

@@ -14,44 +14,44 @@ import (
 
 // Simulation runs a script on the controller model. It translates each script move into model moves
 // as it goes, because the translation depends on the state that the previous move left.
-type Course struct {
-	player *rollouts.Player
+type Simulation struct {
+	simulator *rollouts.Simulator
 	// modelMoves counts the model moves so far. They are also recorded in the trace, except in a
 	// clone, which is used only to look ahead.
-	made  int
-	clone bool
+	modelMoves int
+	isClone    bool
 	// versions lists the deployed versions, starting with v1.
 	versions []string
 	// manifestSpec is the spec as the manifest declares it, and updated is the version of the last
 	// update move.
-	given   *rollouts.Spec
-	updated string
+	manifestSpec *rollouts.Spec
+	updated      string
 	// steps holds the Rollout's current steps, and initialSteps its original ones.
-	steps, first rolloutspec.Steps
+	steps, initialSteps rolloutspec.Steps
 	// lost counts, by version, the pods that stay unready until the script restores them. It has no
 	// zero entries.
-	lost map[string]int
-	pace pace
+	lost   map[string]int
+	timing podTiming
 	// notes warn the script's author about effects they may not expect.
 	notes []string
 	// noOpMoves counts the moves that had nothing to act on.
-	vain int
+	noOpMoves int
 	// currentPhase is the phase being simulated. validationErr explains the first move that cannot
 	// be run.
-	at      Leg
-	refused error
+	currentPhase  ScriptPhase
+	validationErr error
 	// scriptEndsAnalyses is set if the script specifies how analyses end.
-	analysed bool
+	scriptEndsAnalyses bool
 	// hpaSync is the result of the script's load move, or nil if it has none.
-	look *look
+	hpaSync *hpaSync
 	// ReconcileLoop is set if the controller did not reach a steady state after some move.
-	Restless bool
+	ReconcileLoop bool
 }
 
 // podTiming describes how pods become ready on a cluster where the script does not control them,
 // and when the move after an "until" happens. The zero value matches a scripted run: pods become
 // ready one by one, and the move happens as early as possible.
-type pace struct {
+type podTiming struct {
 	// together makes all unready pods become ready at once.
 	together bool
 	// prompt makes new pods ready before the controller's next reconcile.
@@ -62,66 +62,66 @@ type pace struct {
 
 // maxWaitSeconds is the longest controller timer that a move waits for. Longer timers, such as a
 // one-hour scale-down delay, keep running while the script continues.
-const patience = 60
+const maxWaitSeconds = 60
 
 // NewSimulation returns a simulation in which v1 is deployed and ready.
-func NewCourse(rules rollouts.Rules, spec rollouts.Spec) *Course {
-	return begin(runner.First(rollouts.NewMachine(rules, spec)), runner.V1)
+func NewSimulation(rules rollouts.Rules, spec rollouts.Spec) *Simulation {
+	return resumeSimulation(runner.DeployInitialVersion(rollouts.NewMachine(rules, spec)), runner.V1)
 }
 
 // resumeSimulation starts a simulation from a simulator in which versions are already deployed.
-func begin(player *rollouts.Player, versions ...string) *Course {
-	player.Begin()
-	return &Course{player: player, versions: versions, updated: versions[len(versions)-1], given: new(player.Machine.Spec())}
+func resumeSimulation(simulator *rollouts.Simulator, versions ...string) *Simulation {
+	simulator.EndSetUp()
+	return &Simulation{simulator: simulator, versions: versions, updated: versions[len(versions)-1], manifestSpec: new(simulator.Machine.Spec())}
 }
 
 // simulate runs the whole script on the model.
-func (p *Params) course(rules rollouts.Rules, pace pace) (c *Course) {
-	if p.Found == nil {
-		c = NewCourse(rules, p.Model())
+func (p *Params) simulate(rules rollouts.Rules, pace podTiming) (c *Simulation) {
+	if p.Live == nil {
+		c = NewSimulation(rules, p.Model())
 	} else {
-		c = begin(rollouts.NewPlayer(rollouts.Resume(rules, p.Model(), p.Found.World)), p.Found.versions()...)
+		c = resumeSimulation(rollouts.NewSimulator(rollouts.Resume(rules, p.Model(), p.Live.World)), p.Live.versions()...)
 	}
-	c.steps, c.first, c.pace = p.Steps, p.Steps, pace
+	c.steps, c.initialSteps, c.timing = p.Steps, p.Steps, pace
 	if pace.prompt {
-		c.Machine().Prompt()
+		c.Machine().EnableInstantReadiness()
 	}
-	c.play(p.Script)
+	c.runScript(p.Script)
 	return c
 }
 
 // Clone returns a copy that continues from the current state without recording a trace or notes.
-func (c *Course) Clone() *Course {
+func (c *Simulation) Clone() *Simulation {
 	out := *c
-	out.player, out.lost, out.versions = c.player.Clone(), maps.Clone(c.lost), slices.Clip(c.versions)
-	out.clone, out.notes = true, nil
+	out.simulator, out.lost, out.versions = c.simulator.Clone(), maps.Clone(c.lost), slices.Clip(c.versions)
+	out.isClone, out.notes = true, nil
 	return &out
 }
 
-func (c *Course) play(script Script) {
-	c.analysed = script.analyses() && slices.ContainsFunc(c.given.Steps, func(s rollouts.Step) bool { return s.Analysis })
-	for _, l := range script.Legs() {
-		c.player.Title, c.at = l.Title, l
-		what, left := c.passing()
-		c.refuseIf(what != "" && l.last > 0, "%s ends by itself after %d s, perhaps before that is done; expected %d s or more", what, left, leastTime)
-		c.Take(l.Move)
-		if !l.Hurried {
-			c.Follow(l.Until)
+func (c *Simulation) runScript(script Script) {
+	c.scriptEndsAnalyses = script.endsAnalyses() && slices.ContainsFunc(c.manifestSpec.Steps, func(s rollouts.CanaryStep) bool { return s.Analysis })
+	for _, l := range script.Phases() {
+		c.simulator.Title, c.currentPhase = l.Title, l
+		what, left := c.expiringTimer()
+		c.rejectIf(what != "" && l.lastIndex > 0, "%s ends by itself after %d s, perhaps before that is done; expected %d s or more", what, left, minStateSeconds)
+		c.ApplyMove(l.Move)
+		if !l.SkipWait {
+			c.Advance(l.Until)
 		}
 	}
-	c.refuseIf(c.Machine().Away(), "no controller runs at the end, expected %s after it", Restart)
+	c.rejectIf(c.Machine().IsControllerDown(), "no controller runs at the end, expected %s after it", MoveRestartController)
 	c.noteBlockedUpdate()
-	if c.stuck() {
+	if c.isStuck() {
 		c.note("the update is stuck: %s has all of its pods and waits for nobody, and is not promoted", c.Machine().Status().Current)
 	}
 }
 
 // noteBlockedUpdate adds a note if the controller has not started the last update because it
 // handles every reconcile as a scaling event.
-func (c *Course) noteBlockedUpdate() {
+func (c *Simulation) noteBlockedUpdate() {
 	m := c.Machine()
 	template := m.World().Template
-	if m.Away() || template == m.Status().Current {
+	if m.IsControllerDown() || template == m.Status().Current {
 		return
 	}
 	for _, rs := range m.Sets() {
@@ -136,43 +136,43 @@ func (c *Course) noteBlockedUpdate() {
 
 // rejectIf records a validation error for the current move if the condition holds, and returns the
 // condition. Only the first error is kept.
-func (c *Course) refuseIf(so bool, format string, args ...any) bool {
-	if so && c.refused == nil {
-		c.refused = scenario.Refuse(fmt.Sprintf("script[%d]", c.at.last), "%s: %s", c.at.Move, fmt.Sprintf(format, args...))
+func (c *Simulation) rejectIf(condition bool, format string, args ...any) bool {
+	if condition && c.validationErr == nil {
+		c.validationErr = scenario.NewFieldError(fmt.Sprintf("script[%d]", c.currentPhase.lastIndex), "%s: %s", c.currentPhase.Move, fmt.Sprintf(format, args...))
 	}
-	return so
+	return condition
 }
 
 // isStuck reports whether an update is in progress although it has no pause, analysis or pod to
 // wait for.
-func (c *Course) stuck() bool {
+func (c *Simulation) isStuck() bool {
 	m := c.Machine()
 	s := m.Status()
-	return !s.FullyPromoted() && !s.Paused && !s.Abort && !m.Analysing() && !m.Missing(s.Current) && !m.Missing(s.Stable) && c.at.Until == nil
+	return !s.FullyPromoted() && !s.Paused && !s.Abort && !m.Analysing() && !m.HasUnavailablePods(s.Current) && !m.HasUnavailablePods(s.Stable) && c.currentPhase.Until == nil
 }
 
 // ScriptPhase is one script move together with what to wait for before the next move.
-type Leg struct {
-	Move  Move
+type ScriptPhase struct {
+	Move  ScriptMove
 	Title string
 	Until *int
 	// SkipWait is set if the next move is marked "at once".
-	Hurried bool
+	SkipWait bool
 	// lastIndex is the index of the phase's last script entry.
-	last int
+	lastIndex int
 }
 
 // Phases splits the script into phases. An "until" entry joins the move before it.
-func (s Script) Legs() []Leg {
-	var out []Leg
+func (s Script) Phases() []ScriptPhase {
+	var out []ScriptPhase
 	for i := 0; i < len(s); i++ {
-		l := Leg{Move: s[i], Title: fmt.Sprintf("%d: %s", i+1, s[i])}
+		l := ScriptPhase{Move: s[i], Title: fmt.Sprintf("%d: %s", i+1, s[i])}
 		if i+1 < len(s) && s[i+1].Until != nil {
 			l.Until = s[i+1].Until
 			l.Title += " " + s[i+1].String()
 			i++
 		}
-		l.last, l.Hurried = i, l.Until == nil && i+1 < len(s) && s[i+1].AtOnce
+		l.lastIndex, l.SkipWait = i, l.Until == nil && i+1 < len(s) && s[i+1].AtOnce
 		out = append(out, l)
 	}
 	return out
@@ -181,7 +181,7 @@ func (s Script) Legs() []Leg {
 // Titles returns the step names of a run, one for each phase.
 func (s Script) Titles() []string {
 	var out []string
-	for _, l := range s.Legs() {
+	for _, l := range s.Phases() {
 		out = append(out, l.Title)
 	}
 	return out
@@ -189,69 +189,69 @@ func (s Script) Titles() []string {
 
 // ApplyMove applies one script move and simulates the controller's immediate reaction. Call Advance
 // for what follows over time.
-func (c *Course) Take(move Move) {
-	c.Freeze()
-	before := c.made
-	if c.make(move); c.made == before {
+func (c *Simulation) ApplyMove(move ScriptMove) {
+	c.FreezeReadiness()
+	before := c.modelMoves
+	if c.dispatch(move); c.modelMoves == before {
 		c.do(rollouts.Elapse(1)) // a no-op move becomes one second in which nothing should change
 	}
 }
 
 // minStateSeconds is how long a state must last for a move to reliably happen within it.
-const leastTime = 10
+const minStateSeconds = 10
 
 // IsTransient reports whether the current state may end before the next move can be applied.
-func (c *Course) Passing() bool {
-	what, _ := c.passing()
+func (c *Simulation) IsTransient() bool {
+	what, _ := c.expiringTimer()
 	return what != ""
 }
 
 // expiringTimer describes the pause or scale-down delay that ends within minStateSeconds, and
 // returns the seconds left. It returns "" if there is none.
-func (c *Course) passing() (what string, left int) {
+func (c *Simulation) expiringTimer() (what string, left int) {
 	what = "the pause"
 	left, ends := c.Machine().NextPause()
 	if !ends {
 		what = "the delay of a scale-down"
 		left, ends = c.Machine().NextDeadline()
 	}
-	if !ends || left >= leastTime {
+	if !ends || left >= minStateSeconds {
 		return "", 0
 	}
 	return what, left
 }
 
 // Machine returns the controller model in its current state.
-func (c *Course) Machine() *rollouts.Machine { return c.player.Machine }
+func (c *Simulation) Machine() *rollouts.Machine { return c.simulator.Machine }
 
 // LostPods returns how many pods of version stay unready until the script restores them.
-func (c *Course) Lost(version string) int { return c.lost[version] }
+func (c *Simulation) LostPods(version string) int { return c.lost[version] }
 
 // do applies one model move.
-func (c *Course) do(mv rollouts.Move) {
+func (c *Simulation) do(mv rollouts.RolloutMove) {
 	var before map[string]int
 	if len(c.lost) > 0 {
 		before = c.sizes()
 	}
 	rested := true
-	if c.made++; c.clone {
-		rested = c.player.Do(mv)
+	if c.modelMoves++; c.isClone {
+		rested = c.simulator.ApplyUnrecorded(mv)
 	} else {
-		rested = c.player.Make(mv)
+		rested = c.simulator.Apply(mv)
 	}
-	c.Restless = c.Restless || !rested
+	c.ReconcileLoop = c.ReconcileLoop || !rested
 	for _, rs := range c.Machine().Sets() {
 		if c.lost[rs.Version] > 0 { // a scale-down deletes unready pods first
-			c.miss(rs.Version, c.lost[rs.Version]-max(0, before[rs.Version]-rs.Size))
+			c.setLost(rs.Version, c.lost[rs.Version]-max(0, before[rs.Version]-rs.Size))
 		}
 	}
 }
 
 // RestorePods allows the lost pods of version to become ready again.
-func (c *Course) Heal(version string) { c.miss(version, 0) }
+func (c *Simulation) RestorePods(version string) { c.setLost(version, 0) }
 
 // setLost sets the number of lost pods of version.
-func (c *Course) miss(version string, pods int) {
+func (c *Simulation) setLost(version string, pods int) {
 	if pods <= 0 {
 		delete(c.lost, version)
 		return
@@ -262,7 +262,7 @@ func (c *Course) miss(version string, pods int) {
 	c.lost[version] = pods
 }
 
-func (c *Course) sizes() map[string]int {
+func (c *Simulation) sizes() map[string]int {
 	out := map[string]int{}
 	for _, rs := range c.Machine().Sets() {
 		out[rs.Version] = rs.Size
@@ -270,52 +270,52 @@ func (c *Course) sizes() map[string]int {
 	return out
 }
 
-func (c *Course) note(format string, args ...any) {
-	if c.clone {
+func (c *Simulation) note(format string, args ...any) {
+	if c.isClone {
 		return
 	}
-	c.notes = append(c.notes, fmt.Sprintf("script, %s: ", c.player.Title)+fmt.Sprintf(format, args...))
+	c.notes = append(c.notes, fmt.Sprintf("script, %s: ", c.simulator.Title)+fmt.Sprintf(format, args...))
 }
 
 // noteNoOp counts and explains a move that has nothing to act on.
-func (c *Course) inVain(format string, args ...any) {
-	c.vain++
+func (c *Simulation) noteNoOp(format string, args ...any) {
+	c.noOpMoves++
 	c.note(format, args...)
 }
 
 // FreezeReadiness caps each version's ready pods at the current count, so that new pods become
 // ready one by one.
-func (c *Course) Freeze() { c.freeze(0) }
+func (c *Simulation) FreezeReadiness() { c.freeze(0) }
 
 // freeze is FreezeReadiness for ReplicaSets with at least size desired pods.
-func (c *Course) freeze(size int) {
+func (c *Simulation) freeze(size int) {
 	for _, rs := range c.Machine().Sets() {
-		if rs.Size >= size && c.player.Held[rs.Version] > rs.Available {
+		if rs.Size >= size && c.simulator.ReadyLimits[rs.Version] > rs.Available {
 			c.do(rollouts.Ready(rs.Version, rs.Available))
 		}
 	}
 }
 
 // maxModelMoves limits the model moves that can follow from one script move.
-const mostMoves = 5000
+const maxModelMoves = 5000
 
 // Advance simulates until the controller needs user input: pods become ready one by one, timed
 // pauses end, and old ReplicaSets are scaled down. If until is not nil, it stops once the canary
 // has completed the step that sets that weight.
-func (c *Course) Follow(until *int) { c.follow(until, patience) }
+func (c *Simulation) Advance(until *int) { c.advance(until, maxWaitSeconds) }
 
 // AdvanceAllTimers is like Advance but also waits for timers longer than maxWaitSeconds.
-func (c *Course) Outlast() { c.follow(nil, math.MaxInt) }
+func (c *Simulation) AdvanceAllTimers() { c.advance(nil, math.MaxInt) }
 
-func (c *Course) follow(until *int, patience int) {
-	for range mostMoves {
+func (c *Simulation) advance(until *int, patience int) {
+	for range maxModelMoves {
 		c.freeze(1) // a ReplicaSet that shrank may grow again before the next move
-		if until != nil && c.Reached() >= *until && (!c.pace.late || c.leaves(*until)) {
+		if until != nil && c.ReachedWeight() >= *until && (!c.timing.late || c.nextEventExceeds(*until)) {
 			return
 		}
-		if !c.grow() && !c.elapse(patience) {
+		if !c.readyNextPod() && !c.fireNextTimer(patience) {
 			if until != nil {
-				c.note("the canary stops at %d %%", c.Reached())
+				c.note("the canary stops at %d %%", c.ReachedWeight())
 			}
 			return
 		}
@@ -325,18 +325,18 @@ func (c *Course) follow(until *int, patience int) {
 // nextEventExceeds reports whether the next pod or timer event takes the canary beyond weight, or
 // there is no such event. It is always true at 100 %, because a promoted Rollout that still has old
 // pods is a different state from one without them.
-func (c *Course) leaves(weight int) bool {
+func (c *Simulation) nextEventExceeds(weight int) bool {
 	next := c.Clone()
-	return weight >= 100 || !next.grow() && !next.elapse(patience) || next.Reached() > weight
+	return weight >= 100 || !next.readyNextPod() && !next.fireNextTimer(maxWaitSeconds) || next.ReachedWeight() > weight
 }
 
 // ReachedWeight returns the weight that the canary has reached.
-func (c *Course) Reached() int { return reached(c.Machine()) }
+func (c *Simulation) ReachedWeight() int { return reachedWeight(c.Machine()) }
 
 // reachedWeight returns the weight of the last completed step, capped at the canary's actual
 // traffic weight. The cap matters for a rollback inside rollbackWindow, which skips all steps
 // before it has a pod.
-func reached(m *rollouts.Machine) int {
+func reachedWeight(m *rollouts.Machine) int {
 	status, spec, weight := m.Status(), m.Spec(), 0
 	if status.Stable == status.Current {
 		return 100
@@ -354,13 +354,13 @@ func reached(m *rollouts.Machine) int {
 
 // readyNextPod makes one more pod ready in the oldest version that has an unready one. It reports
 // whether there was such a pod.
-func (c *Course) grow() bool {
+func (c *Simulation) readyNextPod() bool {
 	for _, rs := range c.Machine().Sets() {
-		if most := rs.Size - c.lost[rs.Version]; rs.Available < most {
-			if !c.pace.together {
-				most = rs.Available + 1
+		if maxReady := rs.Size - c.lost[rs.Version]; rs.Available < maxReady {
+			if !c.timing.together {
+				maxReady = rs.Available + 1
 			}
-			c.do(rollouts.Ready(rs.Version, most))
+			c.do(rollouts.Ready(rs.Version, maxReady))
 			return true
 		}
 	}
@@ -370,8 +370,8 @@ func (c *Course) grow() bool {
 // fireNextTimer advances the clock to the controller's next timer and reports whether there was
 // one. It ignores scale-down and progress deadlines that are further away than the given number of
 // seconds.
-func (c *Course) elapse(patience int) bool {
-	if c.Machine().Away() { // no controller is running
+func (c *Simulation) fireNextTimer(patience int) bool {
+	if c.Machine().IsControllerDown() { // no controller is running
 		return false
 	}
 	m := c.Machine()

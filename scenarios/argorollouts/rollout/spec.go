@@ -20,19 +20,19 @@ func (p *Params) Model() rollouts.Spec {
 	out := rollouts.Spec{
 		Replicas: p.Replicas, MinPods: p.MinPodsPerReplicaSet, Steps: p.Steps.Model(), Routing: rollouts.Routing(p.Routing),
 		WindowRevisions: p.RollbackWindow, ScaleDownDelaySeconds: p.ScaleDownDelay, DynamicStableScale: p.DynamicStableScale,
-		AbortScaleDownDelaySeconds: runner.Set(p.AbortDelay),
+		AbortScaleDownDelaySeconds: runner.NilIfNegative(p.AbortDelay),
 	}
-	if p.Script.analyses() {
-		out.Steps, _ = p.Steps.Analysed()
+	if p.Script.endsAnalyses() {
+		out.Steps, _ = p.Steps.ModelWithAnalyses()
 	}
-	if p.Subject != nil {
-		p.manifest(&out, p.Subject.Object().Spec)
+	if p.UserRollout != nil {
+		p.addManifestFields(&out, p.UserRollout.Object().Spec)
 	}
 	return out
 }
 
 // addManifestFields copies the fields that only a user's manifest can set into out.
-func (p *Params) manifest(out *rollouts.Spec, spec v1alpha1.RolloutSpec) {
+func (p *Params) addManifestFields(out *rollouts.Spec, spec v1alpha1.RolloutSpec) {
 	if n := spec.ProgressDeadlineSeconds; n != nil {
 		out.ProgressDeadlineSeconds = int(*n)
 	}
@@ -40,7 +40,7 @@ func (p *Params) manifest(out *rollouts.Spec, spec v1alpha1.RolloutSpec) {
 	if b := spec.Strategy.BlueGreen; b != nil {
 		out.Steps, out.Routing = nil, ""
 		out.BlueGreen = &rollouts.BlueGreen{Approval: b.AutoPromotionEnabled != nil && !*b.AutoPromotionEnabled, AutoPromotionSeconds: int(b.AutoPromotionSeconds)}
-		out.BlueGreen.Analysis, out.MaxUnavailable = p.Subject.Analysed && p.Script.analyses(), pods(b.MaxUnavailable, p.Replicas, false)
+		out.BlueGreen.Analysis, out.MaxUnavailable = p.UserRollout.Analysed && p.Script.endsAnalyses(), scaledValue(b.MaxUnavailable, p.Replicas, false)
 		if n := b.PreviewReplicaCount; n != nil {
 			out.BlueGreen.PreviewReplicas = new(int(*n))
 		}
@@ -48,7 +48,7 @@ func (p *Params) manifest(out *rollouts.Spec, spec v1alpha1.RolloutSpec) {
 	}
 	c := spec.Strategy.Canary
 	out.PingPong = c.PingPong != nil
-	out.MaxSurge, out.MaxUnavailable = pods(c.MaxSurge, p.Replicas, true), pods(c.MaxUnavailable, p.Replicas, false)
+	out.MaxSurge, out.MaxUnavailable = scaledValue(c.MaxSurge, p.Replicas, true), scaledValue(c.MaxUnavailable, p.Replicas, false)
 	if t := c.ReplicaProgressThreshold; t != nil {
 		kind := rollouts.ThresholdPods
 		if t.Type == v1alpha1.ProgressTypePercentage {
@@ -58,13 +58,13 @@ func (p *Params) manifest(out *rollouts.Spec, spec v1alpha1.RolloutSpec) {
 	}
 	if t := c.TrafficRouting; t != nil && t.Istio != nil {
 		out.SecondService = len(t.Istio.VirtualServices) > 1
-		out.RoutesOmitted = p.Found != nil && p.Found.Route != ""
+		out.RoutesOmitted = p.Live != nil && p.Live.Route != ""
 	}
 }
 
 // scaledValue resolves an absolute number or a percentage of replicas. It returns nil if n is
 // unset.
-func pods(n *intstr.IntOrString, replicas int, up bool) *int {
+func scaledValue(n *intstr.IntOrString, replicas int, up bool) *int {
 	if n == nil {
 		return nil
 	}
@@ -95,11 +95,11 @@ func (f Fields) check() error {
 }
 
 // applyTo returns a copy of s with the fields that are set in f.
-func (f Fields) over(s rollouts.Spec) *rollouts.Spec {
+func (f Fields) applyTo(s rollouts.Spec) *rollouts.Spec {
 	s.MinPods, s.DynamicStableScale = ptr.Deref(f.MinPodsPerReplicaSet, s.MinPods), ptr.Deref(f.DynamicStableScale, s.DynamicStableScale)
 	s.WindowRevisions, s.ScaleDownDelaySeconds = ptr.Deref(f.RollbackWindow, s.WindowRevisions), ptr.Deref(f.ScaleDownDelay, s.ScaleDownDelaySeconds)
 	if f.AbortDelay != nil {
-		s.AbortScaleDownDelaySeconds = runner.Set(*f.AbortDelay)
+		s.AbortScaleDownDelaySeconds = runner.NilIfNegative(*f.AbortDelay)
 	}
 	return &s
 }

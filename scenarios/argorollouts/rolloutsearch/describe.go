@@ -11,68 +11,68 @@ import (
 )
 
 // describe returns a sentence on the violation that move causes.
-func (r *Rollout) says(what string, before *state, move rollout.Move) string {
+func (r *SearchTarget) describe(what string, before *state, move rollout.ScriptMove) string {
 	s := before.clone()
-	worst := &worst{meter: runner.Meter{Spec: r.Spec}, of: s, what: what}
-	s.machine().Watch(worst.look)
-	s.take(move)
-	s.rest()
+	worst := &peakTracker{meter: runner.GuardMeter{Spec: r.Spec}, of: s, what: what}
+	s.machine().Watch(worst.observe)
+	s.applyMove(move)
+	s.settle()
 	current := before.machine().Status().Current
 	switch what {
-	case Stuck:
-		return s.standstill()
-	case Opposite:
-		if move.Word == rollout.Abort {
+	case ViolationStuck:
+		return s.describeStuck()
+	case ViolationOpposite:
+		if move.Keyword == rollout.MoveAbort {
 			return fmt.Sprintf("the abort is lost: %s is promoted", current)
 		}
 		return fmt.Sprintf("it leads to %s, which was aborted", s.machine().Status().Current)
-	case runner.Nobody:
+	case runner.NoReadyPodTraffic:
 		if worst.value == 0 { // only pods that the script removed are missing
-			return r.lostOn(s)
+			return r.describeStrandedTraffic(s)
 		}
 	}
-	return worst.says
+	return worst.description
 }
 
 // peakTracker records a guard's worst value and a description of the traffic at that moment.
-type worst struct {
-	meter runner.Meter
-	of    *state
-	what  string
-	value float64
-	says  string
+type peakTracker struct {
+	meter       runner.GuardMeter
+	of          *state
+	what        string
+	value       float64
+	description string
 }
 
-func (w *worst) look(at *rollouts.World) {
-	for id, value := range w.meter.Read(at, w.of.replicas, w.of.ready).All() {
+func (w *peakTracker) observe(at *rollouts.World) {
+	for id, value := range w.meter.Measure(at, w.of.replicas, w.of.effectiveReady).All() {
 		if id == w.what && value > w.value {
-			w.value, w.says = value, w.words(at, value)
+			w.value, w.description = value, w.describe(at, value)
 		}
 	}
 }
 
-func (w *worst) words(at *rollouts.World, value float64) string {
+func (w *peakTracker) describe(at *rollouts.World, value float64) string {
 	if w.what == runner.Missing {
 		return fmt.Sprintf("%.4g ready pods are missing where traffic goes", value)
 	}
-	most, load := 0, -1.0
-	for i, share := range w.meter.Shares() {
-		ready := float64(w.of.ready(&at.Sets[i]))
-		if w.what == runner.Nobody && ready > 0 {
+	busiest, load := 0, -1.0
+	for i, share := range w.meter.TrafficShares() {
+		ready := float64(w.of.effectiveReady(&at.Sets[i]))
+		if w.what == runner.NoReadyPodTraffic && ready > 0 {
 			continue
 		}
 		if each := share / max(ready, 1); each > load {
-			most, load = i, each
+			busiest, load = i, each
 		}
 	}
-	rs, share := at.Sets[most], w.meter.Shares()[most]
-	if w.what == runner.Nobody {
+	rs, share := at.Sets[busiest], w.meter.TrafficShares()[busiest]
+	if w.what == runner.NoReadyPodTraffic {
 		return fmt.Sprintf("%.4g %% of the traffic leads to %s, which has no ready pod", share, rs.Version)
 	}
-	return fmt.Sprintf("%s gets %.4g %% of the traffic with %s: %.3g times what a pod should bear", rs.Version, share, ready(w.of.ready(&rs)), value)
+	return fmt.Sprintf("%s gets %.4g %% of the traffic with %s: %.3g times what a pod should bear", rs.Version, share, formatReadyPods(w.of.effectiveReady(&rs)), value)
 }
 
-func ready(pods int) string {
+func formatReadyPods(pods int) string {
 	if pods == 1 {
 		return "1 ready pod"
 	}
@@ -80,23 +80,23 @@ func ready(pods int) string {
 }
 
 // describeStrandedTraffic describes traffic that stays on a version whose pods are all lost.
-func (r *Rollout) lostOn(s *state) string {
-	w, meter := s.machine().World(), runner.Meter{Spec: r.Spec}
-	meter.Read(&w, s.replicas, func(rs *rollouts.ReplicaSet) int { return rs.Available })
+func (r *SearchTarget) describeStrandedTraffic(s *state) string {
+	w, meter := s.machine().World(), runner.GuardMeter{Spec: r.Spec}
+	meter.Measure(&w, s.replicas, func(rs *rollouts.ReplicaSet) int { return rs.Available })
 	var dead, alive string
 	for i, rs := range w.Sets {
-		switch share := meter.Shares()[i]; {
+		switch share := meter.TrafficShares()[i]; {
 		case share > 0 && rs.Available == 0:
 			dead = fmt.Sprintf("%.4g %% of the traffic stays with %s, all of whose pods are lost", share, rs.Version)
 		case rs.Available > 0:
-			alive = fmt.Sprintf(", while %s has %s", rs.Version, ready(rs.Available))
+			alive = fmt.Sprintf(", while %s has %s", rs.Version, formatReadyPods(rs.Available))
 		}
 	}
 	return dead + alive
 }
 
 // describeStuck describes where the Rollout is stuck and for how long.
-func (s *state) standstill() string {
+func (s *state) describeStuck() string {
 	m := s.machine()
 	status, w := m.Status(), m.World()
 	what := fmt.Sprintf("%s is never promoted", status.Current)
@@ -111,20 +111,20 @@ func (s *state) standstill() string {
 	if m.Spec().Routing != rollouts.RoutingNone && m.Spec().BlueGreen == nil {
 		what += fmt.Sprintf(", the canary weight stays at %d", w.Weight)
 	}
-	return what + s.until()
+	return what + s.describeRecovery()
 }
 
 // describeRecovery returns a clause on what would unblock a stuck Rollout.
-func (s *state) until() string {
+func (s *state) describeRecovery() string {
 	later := s.clone()
 	var lost []string
 	for _, rs := range s.machine().World().Sets {
-		if n := s.course.Lost(rs.Version); n > 0 {
-			later.course.Heal(rs.Version)
+		if n := s.sim.LostPods(rs.Version); n > 0 {
+			later.sim.RestorePods(rs.Version)
 			lost = append(lost, fmt.Sprintf("%d of %s", n, rs.Version))
 		}
 	}
-	if later.course.Outlast(); len(lost) == 0 || !later.arrived() {
+	if later.sim.AdvanceAllTimers(); len(lost) == 0 || !later.reachedGoal() {
 		return ", for good"
 	}
 	slices.Sort(lost)

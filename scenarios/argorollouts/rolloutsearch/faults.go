@@ -14,57 +14,57 @@ import (
 )
 
 // SearchResult holds the faults that a search found and how far it searched.
-type Answer struct {
+type SearchResult struct {
 	// Faults is sorted by script length, shortest first.
 	Faults []Fault
 	// Moves is the script length up to which the search is complete, and States is the number of
 	// states visited. Exhaustive is set if longer scripts reach no new state.
 	Moves, States int
-	Whole         bool
+	Exhaustive    bool
 }
 
 // Fault is a minimal script and the violations that it causes.
 type Fault struct {
-	Script rollout.Script
-	Wrong  []Wrong
+	Script     rollout.Script
+	Violations []Violation
 	// Affected lists the release groups that have the fault.
-	On []rollouts.Group
+	Affected []rollouts.Group
 	// Unaffected is the nearest release group without the fault. Causes cites the source code that
 	// makes the difference.
-	Not     rollouts.Group
-	Because []rollouts.Basis
+	Unaffected rollouts.Group
+	Causes     []rollouts.Basis
 
-	turns []turn
+	steps []timedMove
 }
 
 // Violation is one problem that a script causes. ID is a guard ID or one of the Violation
 // constants, and Basis cites the responsible controller source code.
-type Wrong struct {
-	What, Says string
-	Basis      []rollouts.Basis
+type Violation struct {
+	ID, Description string
+	Basis           []rollouts.Basis
 }
 
 // searchSpace returns the search space for a single release.
-func (r *Rollout) game() game[*state] {
-	return game[*state]{
+func (r *SearchTarget) searchSpace() searchSpace[*state] {
+	return searchSpace[*state]{
 		rollouts: 1,
-		begin:    func() *state { return begin(r.Rules, r.Spec) },
-		form:     func(to []byte, s *state) []byte { return s.form(to) },
-		moves:    func(s *state) []rollout.Move { return s.moves(r.Spec.Replicas) },
-		make:     r.make,
+		initial:  func() *state { return initialState(r.Rules, r.Spec) },
+		encode:   func(to []byte, s *state) []byte { return s.encode(to) },
+		moves:    func(s *state) []rollout.ScriptMove { return s.moves(r.Spec.Replicas) },
+		apply:    r.apply,
 	}
 }
 
 // Search explores all scripts of up to the given number of moves. It stops early if ctx ends.
-func (r *Rollout) Search(ctx context.Context, moves int) Answer {
-	g := r.game()
+func (r *SearchTarget) Search(ctx context.Context, moves int) SearchResult {
+	g := r.searchSpace()
 	result := g.search(ctx, moves)
-	return answer(g, result, func(f fault, before *state, last rollout.Move) Wrong {
-		return Wrong{What: f.what, Says: r.says(f.what, before, last), Basis: r.basis(f.by)}
-	}, r.lines)
+	return buildResult(g, result, func(f ruleViolation, before *state, last rollout.ScriptMove) Violation {
+		return Violation{ID: f.id, Description: r.describe(f.id, before, last), Basis: r.basis(f.rules)}
+	}, r.findAffectedReleases)
 }
 
-func (r *Rollout) basis(rules []rollouts.Rule) []rollouts.Basis {
+func (r *SearchTarget) basis(rules []rollouts.Rule) []rollouts.Basis {
 	var out []rollouts.Basis
 	for _, rule := range rules {
 		out = append(out, r.Rules.Basis(rule))
@@ -74,25 +74,25 @@ func (r *Rollout) basis(rules []rollouts.Rule) []rollouts.Basis {
 
 // buildResult minimizes each script that the search found and merges violations with the same
 // script into one Fault.
-func answer[S any](g game[S], result explore.Result[turn, kind], tell func(fault, S, rollout.Move) Wrong, finish func(*Fault)) Answer {
-	out := Answer{Moves: result.Moves, States: result.States, Whole: result.Whole}
+func buildResult[S any](g searchSpace[S], result explore.Result[timedMove, violationKey], annotate func(ruleViolation, S, rollout.ScriptMove) Violation, finish func(*Fault)) SearchResult {
+	out := SearchResult{Moves: result.Moves, States: result.States, Exhaustive: result.Exhausted}
 	for _, found := range result.Found {
-		var is fault
-		turns, before := g.upTo(func(f fault) bool {
+		var is ruleViolation
+		steps, before := g.prefixUntil(func(f ruleViolation) bool {
 			if f.kind() == found.What {
 				is = f
 			}
 			return f.kind() == found.What
-		}, g.least(found.What, found.Moves))
-		wrong, script := tell(is, before, turns[len(turns)-1].move), script(turns)
-		if i := slices.IndexFunc(out.Faults, func(f Fault) bool { return same(f.Script, script) }); i >= 0 {
-			out.Faults[i].Wrong = append(out.Faults[i].Wrong, wrong)
+		}, g.minimize(found.What, found.Moves))
+		wrong, script := annotate(is, before, steps[len(steps)-1].move), toScript(steps)
+		if i := slices.IndexFunc(out.Faults, func(f Fault) bool { return equalScripts(f.Script, script) }); i >= 0 {
+			out.Faults[i].Violations = append(out.Faults[i].Violations, wrong)
 			continue
 		}
-		out.Faults = append(out.Faults, Fault{Script: script, Wrong: []Wrong{wrong}, turns: turns})
+		out.Faults = append(out.Faults, Fault{Script: script, Violations: []Violation{wrong}, steps: steps})
 	}
 	slices.SortStableFunc(out.Faults, func(a, b Fault) int {
-		return cmp.Or(len(a.turns)-len(b.turns), mishaps(a.turns)-mishaps(b.turns))
+		return cmp.Or(len(a.steps)-len(b.steps), countPreconditions(a.steps)-countPreconditions(b.steps))
 	})
 	for i := range out.Faults {
 		finish(&out.Faults[i])
@@ -102,59 +102,59 @@ func answer[S any](g game[S], result explore.Result[turn, kind], tell func(fault
 
 // countPreconditions counts what a script needs besides commands: pod losses, and moves that must
 // happen at a specific time.
-func mishaps(turns []turn) int {
+func countPreconditions(steps []timedMove) int {
 	n := 0
-	for i, t := range turns {
+	for i, t := range steps {
 		if t.move.Lose != nil {
 			n++
 		}
-		if t.then != atRest && i+1 < len(turns) {
+		if t.then != whenIdle && i+1 < len(steps) {
 			n++
 		}
 	}
 	return n
 }
 
-func same(a, b rollout.Script) bool {
-	return slices.EqualFunc(a, b, func(a, b rollout.Move) bool { return a.String() == b.String() })
+func equalScripts(a, b rollout.Script) bool {
+	return slices.EqualFunc(a, b, func(a, b rollout.ScriptMove) bool { return a.String() == b.String() })
 }
 
 // MoveCount returns the number of moves in the script, excluding "until" entries.
-func (f *Fault) Moves() int { return len(f.turns) }
+func (f *Fault) MoveCount() int { return len(f.steps) }
 
 // matches reports whether f has a violation with the same ID as other.
-func (f *Fault) is(other fault) bool {
-	return slices.ContainsFunc(f.Wrong, func(w Wrong) bool { return w.What == other.what })
+func (f *Fault) matches(other ruleViolation) bool {
+	return slices.ContainsFunc(f.Violations, func(w Violation) bool { return w.ID == other.id })
 }
 
 // Reproduces reports whether f's script causes one of f's violations on this target.
-func (r *Rollout) Has(f *Fault) bool {
-	turns, _ := r.game().upTo(f.is, f.turns)
-	return turns != nil
+func (r *SearchTarget) Reproduces(f *Fault) bool {
+	steps, _ := r.searchSpace().prefixUntil(f.matches, f.steps)
+	return steps != nil
 }
 
 // findAffectedReleases fills in which release groups have the fault, and which source changes
 // explain the difference.
-func (r *Rollout) lines(f *Fault) {
+func (r *SearchTarget) findAffectedReleases(f *Fault) {
 	has := func(rules rollouts.Rules) bool {
 		other := *r
 		other.Rules = rules
-		return other.Has(f)
+		return other.Reproduces(f)
 	}
 	here := slices.Index(rollouts.Groups(), r.Rules.Group)
 	for i, group := range rollouts.Groups() {
 		switch other := rollouts.RulesForGroup(group); {
 		case i == here || has(other):
-			f.On = append(f.On, group)
-		case f.Not == "" || i < here: // prefer the nearest earlier group
-			f.Not, f.Because = group, because(r.Rules, other, has)
+			f.Affected = append(f.Affected, group)
+		case f.Unaffected == "" || i < here: // prefer the nearest earlier group
+			f.Unaffected, f.Causes = group, minimalCauses(r.Rules, other, has)
 		}
 	}
 }
 
 // minimalCauses returns a minimal set of behaviors that removes the fault when copied from others
 // into rules.
-func because(rules, others rollouts.Rules, has func(rollouts.Rules) bool) []rollouts.Basis {
+func minimalCauses(rules, others rollouts.Rules, has func(rollouts.Rules) bool) []rollouts.Basis {
 	needed := rollouts.Differences(rules, others)
 	for i := 0; i < len(needed); {
 		fewer := slices.Delete(slices.Clone(needed), i, i+1)

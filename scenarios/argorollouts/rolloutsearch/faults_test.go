@@ -22,12 +22,12 @@ import (
 // versions lists one release from each group that the model distinguishes.
 var versions = []string{"v1.7.2", "v1.8.2", "v1.8.3", "v1.9.2", "v1.10.1"}
 
-func everything() map[string]float64 {
-	return map[string]float64{runner.Overload: runner.OverloadLimit, runner.Nobody: runner.NobodyLimit, Stuck: 0, Opposite: 0}
+func allLimits() map[string]float64 {
+	return map[string]float64{runner.Overload: runner.OverloadLimit, runner.NoReadyPodTraffic: runner.NoReadyPodTrafficLimit, ViolationStuck: 0, ViolationOpposite: 0}
 }
 
 // paramsWith returns the scenario's defaults with the given YAML overrides.
-func with(t testing.TB, params string) *rollout.Params {
+func paramsWith(t testing.TB, params string) *rollout.Params {
 	t.Helper()
 	out := rollout.Scenario{}.Defaults().(*rollout.Params)
 	doc, err := strictyaml.Parse("params", []byte(params))
@@ -40,9 +40,9 @@ func with(t testing.TB, params string) *rollout.Params {
 	return out
 }
 
-func on(p *rollout.Params, version string, limits map[string]float64) *Rollout {
+func newTarget(p *rollout.Params, version string, limits map[string]float64) *SearchTarget {
 	rules, _ := rollouts.RulesFor(version)
-	return &Rollout{Rules: rules, Spec: p.Model(), Limits: limits}
+	return &SearchTarget{Rules: rules, Spec: p.Model(), Limits: limits}
 }
 
 // specs lists the Rollouts to search. The last three come from upstream bug reports.
@@ -55,7 +55,7 @@ var specs = []string{
 
 // TestUpstreamBugsAreFoundOnAffectedReleasesOnly gives the search no hint beyond the kinds of
 // violation to look for.
-func TestPublicFaultsAreFoundWhereTheyAre(t *testing.T) {
+func TestUpstreamBugsAreFoundOnAffectedReleasesOnly(t *testing.T) {
 	t.Parallel()
 	since19 := []string{"v1.9.2", "v1.10.1"}
 	for _, c := range []struct {
@@ -63,55 +63,55 @@ func TestPublicFaultsAreFoundWhereTheyAre(t *testing.T) {
 		versions                     []string
 	}{
 		{"argo-rollouts#3941", specs[5], runner.Overload, "[update promote roll back]", versions},
-		{"argo-rollouts#4841", specs[6], Stuck, "[update abort]", since19},
-		{"argo-rollouts#4898", specs[7], Stuck, "[update abort]", since19},
+		{"argo-rollouts#4841", specs[6], ViolationStuck, "[update abort]", since19},
+		{"argo-rollouts#4898", specs[7], ViolationStuck, "[update abort]", since19},
 		{"none of them", specs[0], runner.Overload, "[update promote roll back]", nil},
-		{"none of them", specs[0], Stuck, "[update abort]", nil},
+		{"none of them", specs[0], ViolationStuck, "[update abort]", nil},
 	} {
 		for _, version := range versions {
-			answer := on(with(t, c.params), version, map[string]float64{runner.Overload: runner.OverloadLimit, Stuck: 0}).Search(t.Context(), 3)
-			found := slices.ContainsFunc(answer.Faults, func(f Fault) bool { return f.is(fault{what: c.what}) && fmt.Sprint(f.Script) == c.script })
+			searched := newTarget(paramsWith(t, c.params), version, map[string]float64{runner.Overload: runner.OverloadLimit, ViolationStuck: 0}).Search(t.Context(), 3)
+			found := slices.ContainsFunc(searched.Faults, func(f Fault) bool { return f.matches(ruleViolation{id: c.what}) && fmt.Sprint(f.Script) == c.script })
 			if found != slices.Contains(c.versions, version) {
-				t.Errorf("%s on %s: found %t: %s", c.report, version, found, written(answer))
+				t.Errorf("%s on %s: found %t: %s", c.report, version, found, formatResult(searched))
 			}
 		}
 	}
 }
 
-func written(a Answer) string {
+func formatResult(a SearchResult) string {
 	var b strings.Builder
 	for _, f := range a.Faults {
 		fmt.Fprintf(&b, "    %s\n", f.Script)
-		for _, w := range f.Wrong {
-			fmt.Fprintf(&b, "      %s: %s\n", w.What, w.Says)
+		for _, w := range f.Violations {
+			fmt.Fprintf(&b, "      %s: %s\n", w.ID, w.Description)
 			for _, basis := range w.Basis {
 				fmt.Fprintf(&b, "        %s\n", basis)
 			}
 		}
-		fmt.Fprintf(&b, "      on %s", f.On)
-		if f.Not != "" {
-			fmt.Fprintf(&b, ", not on %s: %s", f.Not, f.Because)
+		fmt.Fprintf(&b, "      on %s", f.Affected)
+		if f.Unaffected != "" {
+			fmt.Fprintf(&b, ", not on %s: %s", f.Unaffected, f.Causes)
 		}
 		b.WriteByte('\n')
 	}
-	fmt.Fprintf(&b, "    %d moves, %d states, all %t\n", a.Moves, a.States, a.Whole)
+	fmt.Fprintf(&b, "    %d moves, %d states, all %t\n", a.Moves, a.States, a.Exhaustive)
 	return b.String()
 }
 
 // TestFaultsMatchGoldenFile searches each spec on the oldest and the newest release, and compares
 // the releases of the last two upgrades.
-func TestWhatIsFoundMatchesItsGoldenFile(t *testing.T) {
+func TestFaultsMatchGoldenFile(t *testing.T) {
 	t.Parallel()
 	var b strings.Builder
 	for _, params := range specs {
-		p := with(t, params)
+		p := paramsWith(t, params)
 		fmt.Fprintf(&b, "%s\n", params)
 		for _, version := range []string{"v1.7.2", "v1.10.1"} {
-			fmt.Fprintf(&b, "  %s\n%s", version, written(on(p, version, everything()).Search(t.Context(), 3)))
+			fmt.Fprintf(&b, "  %s\n%s", version, formatResult(newTarget(p, version, allLimits()).Search(t.Context(), 3)))
 		}
 		for _, change := range [][]string{{"v1.8.3", "v1.9.2"}, {"v1.9.2", "v1.10.1"}} {
 			rules, _ := rollouts.RulesFor(change[1])
-			fmt.Fprintf(&b, "  %s to %s\n%s", change[0], change[1], written(on(p, change[0], everything()).Compare(t.Context(), rules, 3)))
+			fmt.Fprintf(&b, "  %s to %s\n%s", change[0], change[1], formatResult(newTarget(p, change[0], allLimits()).Compare(t.Context(), rules, 3)))
 		}
 	}
 	golden.Check(t, "found.golden", []byte(b.String()))
@@ -119,14 +119,14 @@ func TestWhatIsFoundMatchesItsGoldenFile(t *testing.T) {
 
 // TestFoundScriptsAreValidAndPredictedUnsafe checks that the rollout scenario accepts each found
 // script and predicts the same guard violations.
-func TestWhatIsFoundCanBeRun(t *testing.T) {
+func TestFoundScriptsAreValidAndPredictedUnsafe(t *testing.T) {
 	t.Parallel()
 	for _, params := range specs {
 		for _, version := range versions {
-			p := with(t, params)
-			for _, f := range on(p, version, everything()).Search(t.Context(), 3).Faults {
+			p := paramsWith(t, params)
+			for _, f := range newTarget(p, version, allLimits()).Search(t.Context(), 3).Faults {
 				p.Script = f.Script
-				in := scenario.Input{Params: p, Versions: map[string]string{scenario.ArgoRollouts: version}, On: cluster.Offered(cluster.Embedded)}
+				in := scenario.Input{Params: p, Versions: map[string]string{scenario.ArgoRollouts: version}, Capabilities: cluster.CapabilitiesOf(cluster.Embedded)}
 				if err := (rollout.Scenario{}).Check(p, in.Versions); err != nil {
 					t.Errorf("%s on %s: %s: %v", params, version, f.Script, err)
 					continue
@@ -135,10 +135,10 @@ func TestWhatIsFoundCanBeRun(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				for _, w := range f.Wrong {
-					i := slices.IndexFunc(key.Guards, func(g judge.Guard) bool { return g.ID == w.What })
+				for _, w := range f.Violations {
+					i := slices.IndexFunc(key.Guards, func(g judge.Guard) bool { return g.ID == w.ID })
 					if i >= 0 && *key.Guards[i].Expected <= key.Guards[i].Limit {
-						t.Errorf("%s on %s: %s: %s is %g in the answer key", params, version, f.Script, w.What, *key.Guards[i].Expected)
+						t.Errorf("%s on %s: %s: %s is %g in the answer key", params, version, f.Script, w.ID, *key.Guards[i].Expected)
 					}
 				}
 			}
@@ -148,15 +148,15 @@ func TestWhatIsFoundCanBeRun(t *testing.T) {
 
 // TestFoundScriptsAreMinimal checks that removing any move from a found script removes its
 // violation.
-func TestNothingCanBeLeftOut(t *testing.T) {
+func TestFoundScriptsAreMinimal(t *testing.T) {
 	t.Parallel()
-	r := on(with(t, specs[7]), "v1.9.2", everything())
+	r := newTarget(paramsWith(t, specs[7]), "v1.9.2", allLimits())
 	for _, f := range r.Search(t.Context(), 4).Faults {
-		for i := range f.turns {
-			shorter := slices.Delete(slices.Clone(f.turns), i, i+1)
-			var is fault
-			if turns, _ := r.game().upTo(func(f fault) bool { is = f; return true }, shorter); turns != nil && fmt.Sprint(r.basis(is.by)) == fmt.Sprint(f.Wrong[0].Basis) && is.what == f.Wrong[0].What {
-				t.Errorf("%s: %s is enough", f.Script, script(turns))
+		for i := range f.steps {
+			shorter := slices.Delete(slices.Clone(f.steps), i, i+1)
+			var is ruleViolation
+			if steps, _ := r.searchSpace().prefixUntil(func(f ruleViolation) bool { is = f; return true }, shorter); steps != nil && fmt.Sprint(r.basis(is.rules)) == fmt.Sprint(f.Violations[0].Basis) && is.id == f.Violations[0].ID {
+				t.Errorf("%s: %s is enough", f.Script, toScript(steps))
 			}
 		}
 	}
@@ -164,7 +164,7 @@ func TestNothingCanBeLeftOut(t *testing.T) {
 
 // TestSearchGuardValuesMatchPrediction checks that the search and the rollout scenario compute the
 // same guard values for scripts without pod losses or scaling.
-func TestGuardsAreThoseOfARun(t *testing.T) {
+func TestSearchGuardValuesMatchPrediction(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		p := rollout.Scenario{}.Defaults().(*rollout.Params)
@@ -173,29 +173,29 @@ func TestGuardsAreThoseOfARun(t *testing.T) {
 		p.RollbackWindow = rapid.IntRange(0, 2).Draw(t, "rollbackWindow")
 		p.DynamicStableScale = p.Routing != "none" && rapid.Bool().Draw(t, "dynamicStableScale")
 		version := rapid.SampledFrom(versions).Draw(t, "version")
-		r := on(p, version, nil)
-		s, worst := begin(r.Rules, r.Spec), map[string]float64{}
-		var turns []turn
+		r := newTarget(p, version, nil)
+		s, worst := initialState(r.Rules, r.Spec), map[string]float64{}
+		var steps []timedMove
 		for range rapid.IntRange(1, 6).Draw(t, "moves") {
-			commands := slices.DeleteFunc(s.moves(p.Replicas), func(m rollout.Move) bool { return m.Word == "" })
+			commands := slices.DeleteFunc(s.moves(p.Replicas), func(m rollout.ScriptMove) bool { return m.Keyword == "" })
 			move := rapid.SampledFrom(commands).Draw(t, "move")
-			w := &highest{watch: r.watch(s), worst: worst}
-			s.machine().Watch(w.look)
-			s.take(move)
+			w := &maxTracker{guardMonitor: r.monitor(s), worst: worst}
+			s.machine().Watch(w.observe)
+			s.applyMove(move)
 			then := atOnce
-			if s.course.Passing() || rapid.Bool().Draw(t, "at rest") {
-				s.rest()
-				then = atRest
+			if s.sim.IsTransient() || rapid.Bool().Draw(t, "at rest") {
+				s.settle()
+				then = whenIdle
 			}
-			s.course.Freeze()
-			turns = append(turns, turn{move, then})
+			s.sim.FreezeReadiness()
+			steps = append(steps, timedMove{move, then})
 		}
-		s.rest()
-		if s.course.Restless {
+		s.settle()
+		if s.sim.ReconcileLoop {
 			return
 		}
-		p.Script = script(turns)
-		key, err := rollout.Scenario{}.Predict(scenario.Input{Params: p, Versions: map[string]string{scenario.ArgoRollouts: version}, On: cluster.Offered(cluster.Embedded)})
+		p.Script = toScript(steps)
+		key, err := rollout.Scenario{}.Predict(scenario.Input{Params: p, Versions: map[string]string{scenario.ArgoRollouts: version}, Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -207,13 +207,13 @@ func TestGuardsAreThoseOfARun(t *testing.T) {
 	})
 }
 
-type highest struct {
-	*watch
+type maxTracker struct {
+	*guardMonitor
 	worst map[string]float64
 }
 
-func (h *highest) look(at *rollouts.World) {
-	for id, value := range h.meter.Read(at, h.of.replicas, h.of.ready).All() {
+func (h *maxTracker) observe(at *rollouts.World) {
+	for id, value := range h.meter.Measure(at, h.of.replicas, h.of.effectiveReady).All() {
 		h.worst[id] = max(h.worst[id], value)
 	}
 }

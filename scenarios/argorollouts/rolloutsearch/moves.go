@@ -6,55 +6,55 @@ import (
 )
 
 // timedMove is a move and the timing of the move after it.
-type turn struct {
-	move rollout.Move
-	then when
+type timedMove struct {
+	move rollout.ScriptMove
+	then moveTiming
 }
 
 // moveTiming is the canary weight, in percent, at which the next move happens, or one of the
 // constants below.
-type when int
+type moveTiming int
 
 const (
-	atRest when = 0
-	atOnce when = -1
+	whenIdle moveTiming = 0
+	atOnce   moveTiming = -1
 )
 
 // toScript converts timed moves to the script that a user would write.
-func script(turns []turn) rollout.Script {
+func toScript(steps []timedMove) rollout.Script {
 	var out rollout.Script
-	for i, t := range turns {
+	for i, t := range steps {
 		move := t.move
-		move.AtOnce = i > 0 && turns[i-1].then == atOnce
+		move.AtOnce = i > 0 && steps[i-1].then == atOnce
 		out = append(out, move)
-		if t.then > 0 && i+1 < len(turns) {
-			out = append(out, rollout.Move{Details: rollout.Details{Until: new(int(t.then))}})
+		if t.then > 0 && i+1 < len(steps) {
+			out = append(out, rollout.ScriptMove{Details: rollout.Details{Until: new(int(t.then))}})
 		}
 	}
 	return out
 }
 
 // MovesDescription describes the moves and timings that a search tries.
-const Vocabulary = "update, roll back, promote, promote full, abort, retry, half as many replicas again and back, " +
+const MovesDescription = "update, roll back, promote, promote full, abort, retry, half as many replicas again and back, " +
 	"and one pod or all that the canary or the stable version loses and regains; each at rest, at once, or when the canary is at a weight of the steps"
 
 // moves returns the moves that can have an effect in this state. replicas is the manifest's replica
 // count.
-func (s *state) moves(replicas int) []rollout.Move {
+func (s *state) moves(replicas int) []rollout.ScriptMove {
 	m := s.machine()
 	status := m.Status()
 	under := status.Stable != status.Current
 	_, older := rollouts.UndoTarget(m.Sets(), 0)
-	out := []rollout.Move{{Word: rollout.Update}}
+	out := []rollout.ScriptMove{{Keyword: rollout.MoveUpdate}}
 	for _, word := range []struct {
 		name   string
 		useful bool
 	}{
-		{rollout.RollBack, older}, {rollout.Promote, under || status.Paused}, {rollout.Abort, under && !status.Abort},
-		{rollout.Retry, status.Abort}, {rollout.PromoteFull, under},
+		{rollout.MoveRollBack, older}, {rollout.MovePromote, under || status.Paused}, {rollout.MoveAbort, under && !status.Abort},
+		{rollout.MoveRetry, status.Abort}, {rollout.MovePromoteFull, under},
 	} {
 		if word.useful {
-			out = append(out, rollout.Move{Word: word.name})
+			out = append(out, rollout.ScriptMove{Keyword: word.name})
 		}
 	}
 	if replicas > 0 {
@@ -62,20 +62,20 @@ func (s *state) moves(replicas int) []rollout.Move {
 		if m.Spec().Replicas == more {
 			more = replicas
 		}
-		out = append(out, rollout.Move{Details: rollout.Details{Scale: &more}})
+		out = append(out, rollout.ScriptMove{Details: rollout.Details{Scale: &more}})
 	}
 	if under {
-		out = append(out, s.losses(rollout.Canary, status.Current)...)
+		out = append(out, s.podLossMoves(rollout.RoleCanary, status.Current)...)
 	}
-	return append(out, s.losses(rollout.Stable, status.Stable)...)
+	return append(out, s.podLossMoves(rollout.RoleStable, status.Stable)...)
 }
 
 // podLossMoves returns the moves that lose one or all pods of a version, and the move that restores
 // them.
-func (s *state) losses(role, version string) []rollout.Move {
-	var out []rollout.Move
+func (s *state) podLossMoves(role, version string) []rollout.ScriptMove {
+	var out []rollout.ScriptMove
 	rs, _ := s.machine().ReplicaSet(version)
-	lost := s.course.Lost(version)
+	lost := s.sim.LostPods(version)
 	if rs.Available > 0 && lost == 0 {
 		out = append(out, lose(1, role))
 	}
@@ -83,11 +83,11 @@ func (s *state) losses(role, version string) []rollout.Move {
 		out = append(out, lose(rs.Available, role))
 	}
 	if lost > 0 {
-		out = append(out, rollout.Move{Details: rollout.Details{Regain: &rollout.Pods{Of: role}}})
+		out = append(out, rollout.ScriptMove{Details: rollout.Details{Regain: &rollout.Pods{Of: role}}})
 	}
 	return out
 }
 
-func lose(pods int, role string) rollout.Move {
-	return rollout.Move{Details: rollout.Details{Lose: &rollout.Pods{Pods: pods, Of: role}}}
+func lose(pods int, role string) rollout.ScriptMove {
+	return rollout.ScriptMove{Details: rollout.Details{Lose: &rollout.Pods{Pods: pods, Of: role}}}
 }

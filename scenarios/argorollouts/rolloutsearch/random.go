@@ -9,26 +9,26 @@ import (
 // RandomScript returns a script that starts with opening, which must not be empty, and continues
 // with up to n random moves from those that a search tries. Each opening move but the last runs to
 // a steady state.
-func (r *Rollout) Random(random *rand.Rand, opening rollout.Script, n int) rollout.Script {
-	g := r.game()
-	var turns []turn
-	for at := g.begin(); len(turns) < len(opening)+n; {
-		var move rollout.Move
-		if len(turns) < len(opening) {
-			move = opening[len(turns)]
+func (r *SearchTarget) RandomScript(random *rand.Rand, opening rollout.Script, n int) rollout.Script {
+	g := r.searchSpace()
+	var steps []timedMove
+	for at := g.initial(); len(steps) < len(opening)+n; {
+		var move rollout.ScriptMove
+		if len(steps) < len(opening) {
+			move = opening[len(steps)]
 		} else {
 			all := g.moves(at)
 			move = all[random.IntN(len(all))]
 		}
-		stops := g.make(at, move, none).stops
+		stops := g.apply(at, move, noneKnown).stops
 		if len(stops) == 0 {
 			break
 		}
 		next := stops[0]
-		if len(turns) >= len(opening)-1 {
+		if len(steps) >= len(opening)-1 {
 			next = stops[random.IntN(2)*random.IntN(len(stops))] // choose the idle state more than half of the time
 		}
-		turns, at = append(turns, turn{move, next.then}), next.at
+		steps, at = append(steps, timedMove{move, next.then}), next.at
 	}
-	return script(turns)
+	return toScript(steps)
 }

@@ -8,12 +8,12 @@ import (
 
 // hadOppositeEffect reports whether a command did the opposite of its purpose: an abort ends with
 // the version promoted, or a rollback deploys a version that was aborted.
-func (s *state) opposite(from *state, move rollout.Move) bool {
+func (s *state) hadOppositeEffect(from *state, move rollout.ScriptMove) bool {
 	before, now := from.machine().Status(), s.machine().Status()
-	switch move.Word {
-	case rollout.Abort:
+	switch move.Keyword {
+	case rollout.MoveAbort:
 		return before.Stable != before.Current && now.Stable == before.Current
-	case rollout.RollBack:
+	case rollout.MoveRollBack:
 		return from.aborted[now.Current] && now.Current != before.Current
 	}
 	return false
@@ -22,25 +22,25 @@ func (s *state) opposite(from *state, move rollout.Move) bool {
 // isStuck reports whether the Rollout fails to reach its goal even after all timers fire and all
 // pods of the target version become ready. Lost pods of the version being replaced stay lost,
 // because their failure may be the reason for the update.
-func (s *state) stuck() bool {
+func (s *state) isStuck() bool {
 	later := s.clone()
 	status := later.machine().Status()
 	target := status.Current
 	if status.Abort {
 		target = status.Stable
 	}
-	later.course.Heal(target)
-	later.course.Outlast()
-	return !later.arrived()
+	later.sim.RestorePods(target)
+	later.sim.AdvanceAllTimers()
+	return !later.reachedGoal()
 }
 
 // reachedGoal reports whether the Rollout is where the user wants it: fully promoted, paused, or
 // back on the stable version after an abort.
-func (s *state) arrived() bool {
+func (s *state) reachedGoal() bool {
 	m := s.machine()
 	status := m.Status()
 	stable, _ := m.ReplicaSet(status.Stable)
-	there := stable.Available >= m.Spec().Replicas-s.course.Lost(status.Stable) && leads(m, status.Stable)
+	there := stable.Available >= m.Spec().Replicas-s.sim.LostPods(status.Stable) && getsAllTraffic(m, status.Stable)
 	switch {
 	case m.World().Template != status.Current:
 		return false
@@ -53,7 +53,7 @@ func (s *state) arrived() bool {
 }
 
 // getsAllTraffic reports whether all traffic goes to version.
-func leads(m *rollouts.Machine, version string) bool {
+func getsAllTraffic(m *rollouts.Machine, version string) bool {
 	spec, w := m.Spec(), m.World()
 	switch {
 	case spec.BlueGreen != nil:
@@ -74,7 +74,7 @@ func leads(m *rollouts.Machine, version string) bool {
 // strandedTraffic returns the percentage of traffic that goes to a version without ready pods while
 // the other version has some. It excludes the share that the canary steps assign to the stable
 // version.
-func (r *Rollout) stranded(s *state) float64 {
+func (r *SearchTarget) strandedTraffic(s *state) float64 {
 	m := s.machine()
 	status := m.Status()
 	stable, _ := m.ReplicaSet(status.Stable)
@@ -82,13 +82,13 @@ func (r *Rollout) stranded(s *state) float64 {
 	if stable.Version == canary.Version || (stable.Available > 0) == (canary.Available > 0) {
 		return 0
 	}
-	meter, w := runner.Meter{Spec: r.Spec}, m.World()
-	nobody := meter.Read(&w, s.replicas, func(rs *rollouts.ReplicaSet) int { return rs.Available }).Nobody
+	meter, w := runner.GuardMeter{Spec: r.Spec}, m.World()
+	unserved := meter.Measure(&w, s.replicas, func(rs *rollouts.ReplicaSet) int { return rs.Available }).NoReadyPodTraffic
 	switch {
 	case stable.Available > 0:
-		return nobody
+		return unserved
 	case status.Abort:
 		return 0 // the user requested the stable version
 	}
-	return nobody - float64(100-s.course.Reached())
+	return unserved - float64(100-s.sim.ReachedWeight())
 }

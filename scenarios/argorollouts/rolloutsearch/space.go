@@ -12,56 +12,56 @@ import (
 
 // searchSpace defines the states and moves to explore. A state is one Rollout, or the same Rollout
 // on two releases.
-type game[S any] struct {
+type searchSpace[S any] struct {
 	// rollouts is the number of Rollouts in each state.
 	rollouts int
-	begin    func() S
-	form     func(to []byte, state S) []byte
-	moves    func(state S) []rollout.Move
+	initial  func() S
+	encode   func(to []byte, state S) []byte
+	moves    func(state S) []rollout.ScriptMove
 	// apply applies a move. It omits violations that known reports as already found.
-	make func(from S, move rollout.Move, known func(fault) bool) outcome[S]
+	apply func(from S, move rollout.ScriptMove, known func(ruleViolation) bool) outcome[S]
 }
 
-func none(fault) bool { return false }
+func noneKnown(ruleViolation) bool { return false }
 
 // outcome is the result of applying a move.
 type outcome[S any] struct {
 	// stops lists the idle state first, because it gives the simplest scripts.
-	stops []stop[S]
-	wrong []fault
+	stops      []branchPoint[S]
+	violations []ruleViolation
 }
 
 // branchPoint is a state in which the next move can be applied.
-type stop[S any] struct {
-	then when
+type branchPoint[S any] struct {
+	then moveTiming
 	at   S
 }
 
 // ruleViolation is a violation's ID with the model rules that cause it.
-type fault struct {
-	what string
-	by   []rollouts.Rule
+type ruleViolation struct {
+	id    string
+	rules []rollouts.Rule
 }
 
 // violationKey is the comparable identity of a ruleViolation.
-type kind struct{ what, by string }
+type violationKey struct{ what, by string }
 
-func (f fault) kind() kind { return kind{f.what, fmt.Sprint(f.by)} }
+func (f ruleViolation) kind() violationKey { return violationKey{f.id, fmt.Sprint(f.rules)} }
 
 // maxFrontier limits how many Rollouts the search holds for expansion, which keeps memory below 1
 // GB.
-const room = 200_000
+const maxFrontier = 200_000
 
 // search explores all scripts of up to the given number of moves. It stops early if ctx ends.
-func (g game[S]) search(ctx context.Context, moves int) explore.Result[turn, kind] {
-	space := explore.Space[S, turn, kind]{Room: room / g.rollouts, Form: g.form, Next: func(from S, known func(kind) bool) []explore.Step[S, turn, kind] {
-		var out []explore.Step[S, turn, kind]
+func (g searchSpace[S]) search(ctx context.Context, moves int) explore.Result[timedMove, violationKey] {
+	space := explore.Space[S, timedMove, violationKey]{MaxFrontier: maxFrontier / g.rollouts, AppendKey: g.encode, Next: func(from S, known func(violationKey) bool) []explore.Transition[S, timedMove, violationKey] {
+		var out []explore.Transition[S, timedMove, violationKey]
 		for _, move := range g.moves(from) {
-			played := g.make(from, move, func(f fault) bool { return known(f.kind()) })
-			for i, stop := range played.stops {
-				next := explore.Step[S, turn, kind]{Move: turn{move, stop.then}, To: stop.at}
+			applied := g.apply(from, move, func(f ruleViolation) bool { return known(f.kind()) })
+			for i, stop := range applied.stops {
+				next := explore.Transition[S, timedMove, violationKey]{Move: timedMove{move, stop.then}, To: stop.at}
 				if i == 0 {
-					for _, f := range played.wrong {
+					for _, f := range applied.violations {
 						next.Found = append(next.Found, f.kind())
 					}
 				}
@@ -70,41 +70,41 @@ func (g game[S]) search(ctx context.Context, moves int) explore.Result[turn, kin
 		}
 		return out
 	}}
-	return space.Search(ctx, g.begin(), moves)
+	return space.Search(ctx, g.initial(), moves)
 }
 
 // minimize removes and simplifies moves for as long as the same violation still occurs.
-func (g game[S]) least(what kind, turns []turn) []turn {
+func (g searchSpace[S]) minimize(what violationKey, steps []timedMove) []timedMove {
 	for {
-		next := g.less(what, turns)
+		next := g.simplifyOnce(what, steps)
 		if next == nil {
-			return turns
+			return steps
 		}
-		turns = next
+		steps = next
 	}
 }
 
 // simplifyOnce returns a script with one move removed or simplified that still causes the
 // violation, or nil if there is none.
-func (g game[S]) less(what kind, turns []turn) []turn {
-	is := func(f fault) bool { return f.kind() == what }
-	for i := range turns {
-		if out, _ := g.upTo(is, slices.Delete(slices.Clone(turns), i, i+1)); out != nil {
+func (g searchSpace[S]) simplifyOnce(what violationKey, steps []timedMove) []timedMove {
+	is := func(f ruleViolation) bool { return f.kind() == what }
+	for i := range steps {
+		if out, _ := g.prefixUntil(is, slices.Delete(slices.Clone(steps), i, i+1)); out != nil {
 			return out
 		}
 	}
-	for i, t := range turns {
-		var simpler []turn
-		if t.then != atRest && i+1 < len(turns) {
-			simpler = append(simpler, turn{t.move, atRest})
+	for i, t := range steps {
+		var simpler []timedMove
+		if t.then != whenIdle && i+1 < len(steps) {
+			simpler = append(simpler, timedMove{t.move, whenIdle})
 		}
 		if lost := t.move.Lose; lost != nil && lost.Pods > 1 {
-			simpler = append(simpler, turn{lose(1, lost.Of), t.then})
+			simpler = append(simpler, timedMove{lose(1, lost.Of), t.then})
 		}
 		for _, t := range simpler {
-			with := slices.Clone(turns)
+			with := slices.Clone(steps)
 			with[i] = t
-			if out, _ := g.upTo(is, with); out != nil {
+			if out, _ := g.prefixUntil(is, with); out != nil {
 				return out
 			}
 		}
@@ -114,18 +114,18 @@ func (g game[S]) less(what kind, turns []turn) []turn {
 
 // prefixUntil returns the moves up to the first matching violation and the state before the last of
 // them. It returns nil if no violation matches.
-func (g game[S]) upTo(is func(fault) bool, turns []turn) ([]turn, S) {
-	at := g.begin()
-	for i, t := range turns {
-		played := g.make(at, t.move, none)
-		if slices.ContainsFunc(played.wrong, is) {
-			return turns[:i+1], at
+func (g searchSpace[S]) prefixUntil(is func(ruleViolation) bool, steps []timedMove) ([]timedMove, S) {
+	at := g.initial()
+	for i, t := range steps {
+		applied := g.apply(at, t.move, noneKnown)
+		if slices.ContainsFunc(applied.violations, is) {
+			return steps[:i+1], at
 		}
-		next := slices.IndexFunc(played.stops, func(s stop[S]) bool { return s.then == t.then })
+		next := slices.IndexFunc(applied.stops, func(s branchPoint[S]) bool { return s.then == t.then })
 		if next < 0 {
 			break
 		}
-		at = played.stops[next].at
+		at = applied.stops[next].at
 	}
 	return nil, at
 }

@@ -11,19 +11,19 @@ import (
 // IDs of the violations that are not guards.
 const (
 	// ViolationStuck means that the Rollout never reaches the state that the user requested.
-	Stuck = "stuck"
+	ViolationStuck = "stuck"
 	// ViolationOpposite means that a command has the opposite of its intended effect.
-	Opposite = "opposite"
+	ViolationOpposite = "opposite"
 )
 
 // DefaultLimits returns the violations to search for by default, with their limits. It omits the
 // guard on missing pods, because every update is missing the pods that maxUnavailable allows.
-func Usual() map[string]float64 {
-	return map[string]float64{runner.Overload: runner.OverloadLimit, runner.Nobody: runner.NobodyLimit, Stuck: 0, Opposite: 0}
+func DefaultLimits() map[string]float64 {
+	return map[string]float64{runner.Overload: runner.OverloadLimit, runner.NoReadyPodTraffic: runner.NoReadyPodTrafficLimit, ViolationStuck: 0, ViolationOpposite: 0}
 }
 
 // SearchTarget is the Rollout spec and controller release to search.
-type Rollout struct {
+type SearchTarget struct {
 	Rules rollouts.Rules
 	Spec  rollouts.Spec
 	// Limits enables violations by ID and sets their limits. The values for ViolationStuck and
@@ -33,36 +33,36 @@ type Rollout struct {
 
 // apply applies a move. It returns the states in which the next move can happen, and the violations
 // that would not have occurred without the move.
-func (r *Rollout) make(from *state, move rollout.Move, known func(fault) bool) outcome[*state] {
+func (r *SearchTarget) apply(from *state, move rollout.ScriptMove, known func(ruleViolation) bool) outcome[*state] {
 	s := from.clone()
-	w := r.watch(s)
-	s.take(move)
-	out := outcome[*state]{stops: []stop[*state]{{atRest, s}}}
-	meanwhile := func(then when) {
-		if s.course.Passing() {
+	w := r.monitor(s)
+	s.applyMove(move)
+	out := outcome[*state]{stops: []branchPoint[*state]{{whenIdle, s}}}
+	meanwhile := func(then moveTiming) {
+		if s.sim.IsTransient() {
 			return
 		}
 		at := s.clone()
-		at.course.Freeze()
-		out.stops = append(out.stops, stop[*state]{then, at})
+		at.sim.FreezeReadiness()
+		out.stops = append(out.stops, branchPoint[*state]{then, at})
 	}
 	meanwhile(atOnce)
 	for _, weight := range r.weights() {
-		s.course.Follow(&weight)
-		meanwhile(when(weight))
+		s.sim.Advance(&weight)
+		meanwhile(moveTiming(weight))
 	}
-	s.rest()
-	s.course.Freeze()
+	s.settle()
+	s.sim.FreezeReadiness()
 	s.machine().Watch(unwatched)
-	if s.course.Restless { // a real run could never wait out a reconcile loop
+	if s.sim.ReconcileLoop { // a real run could never wait out a reconcile loop
 		return outcome[*state]{}
 	}
-	out.wrong = r.wrong(from, s, move, w, known)
+	out.violations = r.causedViolations(from, s, move, w, known)
 	return out
 }
 
 // weights returns the distinct positive weights of the canary steps.
-func (r *Rollout) weights() []int {
+func (r *SearchTarget) weights() []int {
 	var out []int
 	for _, s := range r.Spec.Steps {
 		if s.SetWeight != nil && *s.SetWeight > 0 && !slices.Contains(out, *s.SetWeight) {
@@ -73,84 +73,84 @@ func (r *Rollout) weights() []int {
 }
 
 // guardMonitor records which guards exceed their limits while a state changes.
-type watch struct {
-	*Rollout
-	meter  runner.Meter
+type guardMonitor struct {
+	*SearchTarget
+	meter  runner.GuardMeter
 	of     *state
-	broken []fault
+	broken []ruleViolation
 }
 
-func (r *Rollout) watch(s *state) *watch {
-	w := &watch{Rollout: r, meter: runner.Meter{Spec: r.Spec}, of: s}
-	s.machine().Watch(w.look)
+func (r *SearchTarget) monitor(s *state) *guardMonitor {
+	w := &guardMonitor{SearchTarget: r, meter: runner.GuardMeter{Spec: r.Spec}, of: s}
+	s.machine().Watch(w.observe)
 	return w
 }
 
-func (w *watch) look(at *rollouts.World) {
-	for id, value := range w.meter.Read(at, w.of.replicas, w.of.ready).All() {
-		if w.asked(id) && value > w.Limits[id] && !has(w.broken, id) {
-			w.broken = append(w.broken, fault{id, w.of.machine().DecidedBy()})
+func (w *guardMonitor) observe(at *rollouts.World) {
+	for id, value := range w.meter.Measure(at, w.of.replicas, w.of.effectiveReady).All() {
+		if w.isEnabled(id) && value > w.Limits[id] && !containsViolation(w.broken, id) {
+			w.broken = append(w.broken, ruleViolation{id, w.of.machine().DecidedBy()})
 		}
 	}
 }
 
-func has(all []fault, what string) bool {
-	return slices.ContainsFunc(all, func(f fault) bool { return f.what == what })
+func containsViolation(all []ruleViolation, what string) bool {
+	return slices.ContainsFunc(all, func(f ruleViolation) bool { return f.id == what })
 }
 
 // causedViolations returns the violations that follow the move and would not have occurred without
 // it.
-func (r *Rollout) wrong(from, to *state, move rollout.Move, w *watch, known func(fault) bool) []fault {
-	tell := func(f fault) (fault, bool) {
-		f.by = append(f.by, commandOf(from, move, f.what)...)
+func (r *SearchTarget) causedViolations(from, to *state, move rollout.ScriptMove, w *guardMonitor, known func(ruleViolation) bool) []ruleViolation {
+	annotate := func(f ruleViolation) (ruleViolation, bool) {
+		f.rules = append(f.rules, commandRules(from, move, f.id)...)
 		return f, !known(f)
 	}
-	all := r.faults(to, w, tell)
-	if f, news := tell(fault{what: Opposite}); news && r.asked(Opposite) && to.opposite(from, move) {
+	all := r.collectViolations(to, w, annotate)
+	if f, news := annotate(ruleViolation{id: ViolationOpposite}); news && r.isEnabled(ViolationOpposite) && to.hadOppositeEffect(from, move) {
 		all = append(all, f)
 	}
 	if len(all) == 0 {
 		return nil
 	}
 	without := from.clone()
-	other := r.watch(without)
-	without.rest()
-	anyway := r.faults(without, other, func(f fault) (fault, bool) { return f, has(all, f.what) })
-	return slices.DeleteFunc(all, func(f fault) bool { return has(anyway, f.what) })
+	other := r.monitor(without)
+	without.settle()
+	anyway := r.collectViolations(without, other, func(f ruleViolation) (ruleViolation, bool) { return f, containsViolation(all, f.id) })
+	return slices.DeleteFunc(all, func(f ruleViolation) bool { return containsViolation(anyway, f.id) })
 }
 
 // commandRules returns the model rules that explain a command's surprising effect.
-func commandOf(from *state, move rollout.Move, what string) []rollouts.Rule {
+func commandRules(from *state, move rollout.ScriptMove, what string) []rollouts.Rule {
 	switch {
-	case move.Word == rollout.Promote && !from.machine().Status().Paused:
+	case move.Keyword == rollout.MovePromote && !from.machine().Status().Paused:
 		return []rollouts.Rule{rollouts.RulePromoteSkips}
-	case move.Word == rollout.RollBack && what == Opposite:
+	case move.Keyword == rollout.MoveRollBack && what == ViolationOpposite:
 		return []rollouts.Rule{rollouts.RuleUndo}
-	case move.Word == rollout.Abort && what == Opposite:
+	case move.Keyword == rollout.MoveAbort && what == ViolationOpposite:
 		return []rollouts.Rule{rollouts.RuleRemoveAbort}
 	}
 	return nil
 }
 
-func (r *Rollout) asked(what string) bool {
-	_, asked := r.Limits[what]
-	return asked
+func (r *SearchTarget) isEnabled(what string) bool {
+	_, enabled := r.Limits[what]
+	return enabled
 }
 
 // collectViolations returns the violations of an idle state and of the path to it. The callback can
 // annotate or exclude each one.
-func (r *Rollout) faults(s *state, w *watch, tell func(fault) (fault, bool)) []fault {
-	var out []fault
+func (r *SearchTarget) collectViolations(s *state, w *guardMonitor, annotate func(ruleViolation) (ruleViolation, bool)) []ruleViolation {
+	var out []ruleViolation
 	for _, f := range w.broken {
-		if f, wanted := tell(f); wanted {
+		if f, include := annotate(f); include {
 			out = append(out, f)
 		}
 	}
 	here := s.machine().DecidedBy()
-	if f, wanted := tell(fault{runner.Nobody, here}); wanted && r.asked(runner.Nobody) && !has(w.broken, runner.Nobody) && r.stranded(s) > r.Limits[runner.Nobody] {
+	if f, include := annotate(ruleViolation{runner.NoReadyPodTraffic, here}); include && r.isEnabled(runner.NoReadyPodTraffic) && !containsViolation(w.broken, runner.NoReadyPodTraffic) && r.strandedTraffic(s) > r.Limits[runner.NoReadyPodTraffic] {
 		out = append(out, f)
 	}
-	if f, wanted := tell(fault{Stuck, here}); wanted && r.asked(Stuck) && !s.arrived() && s.stuck() {
+	if f, include := annotate(ruleViolation{ViolationStuck, here}); include && r.isEnabled(ViolationStuck) && !s.reachedGoal() && s.isStuck() {
 		out = append(out, f)
 	}
 	return out

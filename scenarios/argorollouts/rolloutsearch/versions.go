@@ -11,44 +11,44 @@ import (
 )
 
 // ViolationDiverges means that a script ends in a different state on another release.
-const Otherwise = "otherwise"
+const ViolationDiverges = "otherwise"
 
 // statePair is the same Rollout on two releases.
-type pair struct{ old, new *state }
+type statePair struct{ old, new *state }
 
 // Compare searches for scripts that end in a different state on the other release, or that cause a
 // violation only there.
-func (r *Rollout) Compare(ctx context.Context, with rollouts.Rules, moves int) Answer {
+func (r *SearchTarget) Compare(ctx context.Context, with rollouts.Rules, moves int) SearchResult {
 	other := *r
 	other.Rules = with
-	g := r.against(&other)
-	out := answer(g, g.search(ctx, moves), func(f fault, before pair, last rollout.Move) Wrong {
-		says := other.says(f.what, before.new, last)
-		if f.what == Otherwise {
-			says = differences(endOf(r.make(before.old, last, none)), endOf(other.make(before.new, last, none)))
+	g := r.comparisonSpace(&other)
+	out := buildResult(g, g.search(ctx, moves), func(f ruleViolation, before statePair, last rollout.ScriptMove) Violation {
+		description := other.describe(f.id, before.new, last)
+		if f.id == ViolationDiverges {
+			description = describeDifferences(finalStateAfter(r.apply(before.old, last, noneKnown)), finalStateAfter(other.apply(before.new, last, noneKnown)))
 		}
-		return Wrong{What: f.what, Says: says, Basis: other.basis(f.by)}
+		return Violation{ID: f.id, Description: description, Basis: other.basis(f.rules)}
 	}, func(f *Fault) {
-		f.On, f.Not = []rollouts.Group{with.Group}, r.Rules.Group
-		f.Because = because(with, r.Rules, func(rules rollouts.Rules) bool {
+		f.Affected, f.Unaffected = []rollouts.Group{with.Group}, r.Rules.Group
+		f.Causes = minimalCauses(with, r.Rules, func(rules rollouts.Rules) bool {
 			as := other
 			as.Rules = rules
-			turns, _ := r.against(&as).upTo(f.is, f.turns)
-			return turns != nil
+			steps, _ := r.comparisonSpace(&as).prefixUntil(f.matches, f.steps)
+			return steps != nil
 		})
 	})
-	out.Faults = slices.DeleteFunc(out.Faults, told())
+	out.Faults = slices.DeleteFunc(out.Faults, newDuplicateFilter())
 	return out
 }
 
 // newDuplicateFilter returns a predicate that reports whether earlier faults already covered all of
 // a fault's violations with the same causes.
-func told() func(Fault) bool {
+func newDuplicateFilter() func(Fault) bool {
 	seen := map[string]bool{}
 	return func(f Fault) bool {
 		news := false
-		for _, w := range f.Wrong {
-			like := w.What + fmt.Sprint(f.Because)
+		for _, w := range f.Violations {
+			like := w.ID + fmt.Sprint(f.Causes)
 			news, seen[like] = news || !seen[like], true
 		}
 		return !news
@@ -56,34 +56,34 @@ func told() func(Fault) bool {
 }
 
 // comparisonSpace returns the search space that runs each script on both releases.
-func (r *Rollout) against(other *Rollout) game[pair] {
-	return game[pair]{
+func (r *SearchTarget) comparisonSpace(other *SearchTarget) searchSpace[statePair] {
+	return searchSpace[statePair]{
 		rollouts: 2,
-		begin:    func() pair { return pair{begin(r.Rules, r.Spec), begin(other.Rules, r.Spec)} },
-		form:     func(to []byte, p pair) []byte { return p.new.form(p.old.form(to)) },
-		moves: func(p pair) []rollout.Move {
+		initial:  func() statePair { return statePair{initialState(r.Rules, r.Spec), initialState(other.Rules, r.Spec)} },
+		encode:   func(to []byte, p statePair) []byte { return p.new.encode(p.old.encode(to)) },
+		moves: func(p statePair) []rollout.ScriptMove {
 			out := p.new.moves(r.Spec.Replicas)
 			for _, move := range p.old.moves(r.Spec.Replicas) {
-				if !slices.ContainsFunc(out, func(m rollout.Move) bool { return m.String() == move.String() }) {
+				if !slices.ContainsFunc(out, func(m rollout.ScriptMove) bool { return m.String() == move.String() }) {
 					out = append(out, move)
 				}
 			}
 			return out
 		},
-		make: func(from pair, move rollout.Move, known func(fault) bool) outcome[pair] {
-			before, after := r.make(from.old, move, none), other.make(from.new, move, known)
+		apply: func(from statePair, move rollout.ScriptMove, known func(ruleViolation) bool) outcome[statePair] {
+			before, after := r.apply(from.old, move, noneKnown), other.apply(from.new, move, known)
 			if len(before.stops) == 0 || len(after.stops) == 0 {
-				return outcome[pair]{}
+				return outcome[statePair]{}
 			}
-			out := outcome[pair]{wrong: slices.DeleteFunc(after.wrong, func(f fault) bool { return has(before.wrong, f.what) })}
+			out := outcome[statePair]{violations: slices.DeleteFunc(after.violations, func(f ruleViolation) bool { return containsViolation(before.violations, f.id) })}
 			for _, old := range before.stops {
-				if i := slices.IndexFunc(after.stops, func(s stop[*state]) bool { return s.then == old.then }); i >= 0 {
-					out.stops = append(out.stops, stop[pair]{old.then, pair{old.at, after.stops[i].at}})
+				if i := slices.IndexFunc(after.stops, func(s branchPoint[*state]) bool { return s.then == old.then }); i >= 0 {
+					out.stops = append(out.stops, branchPoint[statePair]{old.then, statePair{old.at, after.stops[i].at}})
 				}
 			}
-			f := fault{Otherwise, after.stops[0].at.machine().DecidedBy()}
-			if !known(f) && differ(out.stops[0].at) && !differ(from.rested()) {
-				out.wrong = append(out.wrong, f)
+			f := ruleViolation{ViolationDiverges, after.stops[0].at.machine().DecidedBy()}
+			if !known(f) && differ(out.stops[0].at) && !differ(from.settled()) {
+				out.violations = append(out.violations, f)
 			}
 			return out
 		},
@@ -91,29 +91,29 @@ func (r *Rollout) against(other *Rollout) game[pair] {
 }
 
 // settled returns a copy of the pair in which both controllers are idle.
-func (p pair) rested() pair {
-	out := pair{p.old.clone(), p.new.clone()}
-	out.old.rest()
-	out.new.rest()
+func (p statePair) settled() statePair {
+	out := statePair{p.old.clone(), p.new.clone()}
+	out.old.settle()
+	out.new.settle()
 	return out
 }
 
-func differ(p pair) bool { return end(p.old) != end(p.new) }
+func differ(p statePair) bool { return finalStateOf(p.old) != finalStateOf(p.new) }
 
 // finalState is what kubectl shows for an idle Rollout.
-type ending struct {
+type finalState struct {
 	stable, current string
 	weight, step    int
 	state           string
 	pods            string
 }
 
-func endOf(o outcome[*state]) ending { return end(o.stops[0].at) }
+func finalStateAfter(o outcome[*state]) finalState { return finalStateOf(o.stops[0].at) }
 
-func end(s *state) ending {
+func finalStateOf(s *state) finalState {
 	m := s.machine()
 	status, w := m.Status(), m.World()
-	out := ending{stable: status.Stable, current: status.Current, weight: w.Weight, step: status.Index, state: "at work"}
+	out := finalState{stable: status.Stable, current: status.Current, weight: w.Weight, step: status.Index, state: "at work"}
 	switch {
 	case status.Abort:
 		out.state = "aborted"
@@ -133,7 +133,7 @@ func end(s *state) ending {
 }
 
 // describeDifferences returns a sentence on how two final states differ.
-func differences(old, new ending) string {
+func describeDifferences(old, new finalState) string {
 	var out []string
 	for _, d := range []struct {
 		what     string

@@ -14,7 +14,7 @@ import (
 
 // describePrediction returns the parameters, notes and guards that a scenario derives from a
 // manifest, or the error.
-func asked(name, manifest string) string {
+func describePrediction(name, manifest string) string {
 	p, err := plan.New(drills.ForScenario(name), plan.Overrides{Rollout: manifest})
 	if err != nil {
 		return "  " + err.Error() + "\n"
@@ -23,12 +23,12 @@ func asked(name, manifest string) string {
 	if err != nil {
 		return err.Error()
 	}
-	key, err := s.Predict(scenario.Input{Params: params, Versions: plan.ModelVersions(p.Cells[0].Versions), On: cluster.Offered(p.Cells[0].Provider)})
+	key, err := s.Predict(scenario.Input{Params: params, Versions: plan.ModelVersions(p.Cells[0].Versions), Capabilities: cluster.CapabilitiesOf(p.Cells[0].Provider)})
 	if err != nil {
 		return err.Error()
 	}
 	var b strings.Builder
-	for _, text := range scenario.Changed(s.Defaults(), params)[1:] {
+	for _, text := range scenario.ChangedParams(s.Defaults(), params)[1:] {
 		fmt.Fprintf(&b, "  %s\n", text)
 	}
 	for _, note := range key.Notes {
@@ -42,7 +42,7 @@ func asked(name, manifest string) string {
 
 // TestManifestsArePredictedOrRejected runs realistic manifests, valid and invalid, through several
 // scenarios.
-func TestManifestsAreAnsweredOrRefused(t *testing.T) {
+func TestManifestsArePredictedOrRejected(t *testing.T) {
 	t.Parallel()
 	manifests := []string{
 		"pauses.yaml", "subsets.yaml", "analysed.yaml", "nginx.yaml", "basic.yaml", "blue-green.yaml", "exported.yaml#cart", "exported.yaml#shop/pay",
@@ -53,7 +53,7 @@ func TestManifestsAreAnsweredOrRefused(t *testing.T) {
 			t.Parallel()
 			var b strings.Builder
 			for _, m := range manifests {
-				fmt.Fprintf(&b, "%s\n%s", m, asked(name, "testdata/"+m))
+				fmt.Fprintf(&b, "%s\n%s", m, describePrediction(name, "testdata/"+m))
 			}
 			golden.Check(t, name+".golden", []byte(b.String()))
 		})
@@ -62,7 +62,7 @@ func TestManifestsAreAnsweredOrRefused(t *testing.T) {
 
 // TestExplicitParametersOverrideManifest also checks that the manifest's path is relative to the
 // drill file.
-func TestWhatSomebodySetsGoesBeforeTheManifest(t *testing.T) {
+func TestExplicitParametersOverrideManifest(t *testing.T) {
 	t.Parallel()
 	d, err := drills.Load("testdata/drill.yaml", []byte(`{apiVersion: reckon/v1, kind: Drill, metadata: {name: d},
   spec: {scenarios: [{name: rollback-window, params: {rollout: subsets.yaml, replicas: 20}, matrix: {minPodsPerReplicaSet: [3]}}]}}`))
@@ -82,7 +82,7 @@ func TestWhatSomebodySetsGoesBeforeTheManifest(t *testing.T) {
 
 // TestPreparedRolloutHasNoSecrets checks that environment values are dropped, because the
 // parameters are stored in the recording.
-func TestWhatAClusterGetsHasNoSecrets(t *testing.T) {
+func TestPreparedRolloutHasNoSecrets(t *testing.T) {
 	t.Parallel()
 	p, err := plan.New(drills.ForScenario("rollout"), plan.Overrides{Rollout: "testdata/exported.yaml#pay"})
 	if err != nil || strings.Contains(string(p.Cells[0].Params), "hunter2") {

@@ -18,19 +18,19 @@ const readinessGate = "reckon.dev/ready"
 // prepare converts the manifest into a Rollout for a cluster with simulated pods, and notes each
 // change. It drops environment variables and similar values, because everything sent to the cluster
 // ends up in the recording.
-func (r *reading) prepare() error {
+func (r *manifestReader) prepare() error {
 	ro := r.typed.DeepCopy()
 	ro.ObjectMeta = metav1.ObjectMeta{Name: ro.Name, Labels: ro.Labels}
 	ro.Status = v1alpha1.RolloutStatus{}
-	r.drop("spec.minReadySeconds", ro.Spec.MinReadySeconds != 0, "pods are available as soon as they are ready")
-	r.drop("spec.paused", ro.Spec.Paused, "")
-	r.drop("spec.restartAt", ro.Spec.RestartAt != nil, "")
+	r.noteDropped("spec.minReadySeconds", ro.Spec.MinReadySeconds != 0, "pods are available as soon as they are ready")
+	r.noteDropped("spec.paused", ro.Spec.Paused, "")
+	r.noteDropped("spec.restartAt", ro.Spec.RestartAt != nil, "")
 	ro.Spec.MinReadySeconds, ro.Spec.Paused, ro.Spec.RestartAt = 0, false, nil
 	if limit := ro.Spec.RevisionHistoryLimit; limit != nil && *limit < historyLimit {
-		r.replace("spec.revisionHistoryLimit is %d in place of %d: the model keeps every ReplicaSet", historyLimit, *limit)
+		r.noteReplaced("spec.revisionHistoryLimit is %d in place of %d: the model keeps every ReplicaSet", historyLimit, *limit)
 		ro.Spec.RevisionHistoryLimit = new(int32(historyLimit))
 	}
-	if err := r.template(ro); err != nil {
+	if err := r.prepareTemplate(ro); err != nil {
 		return err
 	}
 	if c := ro.Spec.Strategy.Canary; c != nil {
@@ -48,28 +48,28 @@ func (r *reading) prepare() error {
 const historyLimit = 10
 
 // noteDropped notes that the field at path is removed, if the manifest had it.
-func (r *reading) drop(path string, there bool, why string) {
+func (r *manifestReader) noteDropped(path string, there bool, why string) {
 	if !there {
 		return
 	}
 	if why != "" {
 		why = ": " + why
 	}
-	r.replace("%s is left out%s", path, why)
+	r.noteReplaced("%s is left out%s", path, why)
 }
 
 // prepareTemplate simplifies the pod template, which is either inline or in the Deployment named by
 // workloadRef.
-func (r *reading) template(ro *v1alpha1.Rollout) error {
+func (r *manifestReader) prepareTemplate(ro *v1alpha1.Rollout) error {
 	ref := ro.Spec.WorkloadRef
 	if ref == nil {
-		r.pods("spec.template", &ro.Spec.Template)
+		r.stripPodSpec("spec.template", &ro.Spec.Template)
 		return nil
 	}
 	if ref.Kind != "Deployment" {
 		return fmt.Errorf("spec.workloadRef: a %s cannot be followed here, expected a Deployment", ref.Kind)
 	}
-	o := r.fleet.Referred(r.from, ref.Kind, ref.Name)
+	o := r.manifests.Resolve(r.from, ref.Kind, ref.Name)
 	if o == nil {
 		return fmt.Errorf("spec.workloadRef: Deployment %s is not beside the Rollout: its pods are unknown", ref.Name)
 	}
@@ -78,33 +78,33 @@ func (r *reading) template(ro *v1alpha1.Rollout) error {
 		return fmt.Errorf("spec.workloadRef: Deployment %s: %w", ref.Name, err)
 	}
 	workload.ObjectMeta = metav1.ObjectMeta{Name: workload.Name}
-	if or(workload.Spec.Replicas, 1) != 0 {
-		r.replace("replicas of Deployment %s are 0: those of the Rollout are drilled", ref.Name)
+	if intOrDefault(workload.Spec.Replicas, 1) != 0 {
+		r.noteReplaced("replicas of Deployment %s are 0: those of the Rollout are drilled", ref.Name)
 	}
 	workload.Spec.Replicas = new(int32)
-	r.pods("spec.template of Deployment "+ref.Name, &workload.Spec.Template)
+	r.stripPodSpec("spec.template of Deployment "+ref.Name, &workload.Spec.Template)
 	var err error
 	r.Workload, err = json.Marshal(workload)
 	return err
 }
 
 // stripPodSpec reduces a pod template to what a simulated pod needs.
-func (r *reading) pods(path string, template *corev1.PodTemplateSpec) {
+func (r *manifestReader) stripPodSpec(path string, template *corev1.PodTemplateSpec) {
 	spec, kept := template.Spec, corev1.PodSpec{TerminationGracePeriodSeconds: new(int64), ReadinessGates: []corev1.PodReadinessGate{{ConditionType: readinessGate}}}
 	for _, c := range spec.Containers {
 		kept.Containers = append(kept.Containers, corev1.Container{Name: c.Name, Image: c.Image, Ports: c.Ports})
 	}
-	r.replace("of %s the labels and annotations are kept, and of its containers names, images and ports: pods are simulated, and their readiness is the script's", path)
+	r.noteReplaced("of %s the labels and annotations are kept, and of its containers names, images and ports: pods are simulated, and their readiness is the script's", path)
 	template.Spec = kept
 }
 
-func (r *reading) prepareCanary(c *v1alpha1.CanaryStrategy) {
+func (r *manifestReader) prepareCanary(c *v1alpha1.CanaryStrategy) {
 	const at = "spec.strategy.canary."
-	r.drop(at+"analysis", c.Analysis != nil, "it counts as successful")
-	r.drop(at+"antiAffinity", c.AntiAffinity != nil, "simulated pods are placed anywhere")
-	r.drop(at+"scaleDownDelayRevisionLimit", c.ScaleDownDelayRevisionLimit != nil, "the model does not know it")
-	r.drop(at+"canaryMetadata", c.CanaryMetadata != nil, "no claim is about it")
-	r.drop(at+"stableMetadata", c.StableMetadata != nil, "no claim is about it")
+	r.noteDropped(at+"analysis", c.Analysis != nil, "it counts as successful")
+	r.noteDropped(at+"antiAffinity", c.AntiAffinity != nil, "simulated pods are placed anywhere")
+	r.noteDropped(at+"scaleDownDelayRevisionLimit", c.ScaleDownDelayRevisionLimit != nil, "the model does not know it")
+	r.noteDropped(at+"canaryMetadata", c.CanaryMetadata != nil, "no claim is about it")
+	r.noteDropped(at+"stableMetadata", c.StableMetadata != nil, "no claim is about it")
 	c.Analysis, c.AntiAffinity, c.ScaleDownDelayRevisionLimit, c.CanaryMetadata, c.StableMetadata = nil, nil, nil, nil, nil
 	if c.TrafficRouting == nil {
 		return
@@ -114,7 +114,7 @@ func (r *reading) prepareCanary(c *v1alpha1.CanaryStrategy) {
 		return
 	}
 	if router := r.router(); router != "nginx" {
-		r.replace(at+"trafficRouting.%s is replaced by nginx: what it writes to is not here", router)
+		r.noteReplaced(at+"trafficRouting.%s is replaced by nginx: what it writes to is not here", router)
 		c.TrafficRouting = &v1alpha1.RolloutTrafficRouting{Nginx: &v1alpha1.NginxTrafficRouting{StableIngress: r.from.GetName()}}
 	}
 	if len(c.TrafficRouting.Nginx.StableIngresses) > 0 {
@@ -122,22 +122,22 @@ func (r *reading) prepareCanary(c *v1alpha1.CanaryStrategy) {
 		c.TrafficRouting.Nginx.StableIngresses = nil
 	}
 	c.TrafficRouting.ManagedRoutes = nil
-	r.replace("the weight is read from the Rollout's status: no VirtualService has it")
+	r.noteReplaced("the weight is read from the Rollout's status: no VirtualService has it")
 }
 
-func (r *reading) prepareIstio(c *v1alpha1.CanaryStrategy, istio *v1alpha1.IstioTrafficRouting) {
+func (r *manifestReader) prepareIstio(c *v1alpha1.CanaryStrategy, istio *v1alpha1.IstioTrafficRouting) {
 	const at = "spec.strategy.canary.trafficRouting."
-	r.drop(at+"managedRoutes", c.TrafficRouting.ManagedRoutes != nil, "steps for them count as successful")
+	r.noteDropped(at+"managedRoutes", c.TrafficRouting.ManagedRoutes != nil, "steps for them count as successful")
 	c.TrafficRouting.ManagedRoutes = nil
 	services := VirtualServices(istio)
 	for i, vs := range services {
 		name, _, elsewhere := strings.Cut(vs.Name, ".")
 		if elsewhere {
-			r.replace("VirtualService %s is in the Rollout's namespace", vs.Name)
+			r.noteReplaced("VirtualService %s is in the Rollout's namespace", vs.Name)
 		}
 		routes := vs.Routes
 		if len(routes) > 1 {
-			r.replace("of the routes of VirtualService %s the first is there: the weights of all are the same", name)
+			r.noteReplaced("of the routes of VirtualService %s the first is there: the weights of all are the same", name)
 			routes = routes[:1]
 		}
 		if i > 0 {
@@ -150,28 +150,28 @@ func (r *reading) prepareIstio(c *v1alpha1.CanaryStrategy, istio *v1alpha1.Istio
 		istio.VirtualService, istio.VirtualServices = &services[0], nil
 	}
 	if istio.DestinationRule != nil && c.CanaryService != "" && c.StableService != "" {
-		r.drop(at+"istio.destinationRule", true, "the Services tell the versions apart")
+		r.noteDropped(at+"istio.destinationRule", true, "the Services tell the versions apart")
 		istio.DestinationRule = nil
 	} else if istio.DestinationRule != nil {
 		c.CanaryService, c.StableService = "", ""
 	}
 }
 
-func (r *reading) prepareBlueGreen(b *v1alpha1.BlueGreenStrategy) {
+func (r *manifestReader) prepareBlueGreen(b *v1alpha1.BlueGreenStrategy) {
 	const at = "spec.strategy.blueGreen."
 	r.Analysed = b.PrePromotionAnalysis != nil
 	if r.Analysed {
-		r.replace(at + "prePromotionAnalysis measures nothing: it counts as successful, unless the script says how it ends")
+		r.noteReplaced(at + "prePromotionAnalysis measures nothing: it counts as successful, unless the script says how it ends")
 	}
-	r.drop(at+"postPromotionAnalysis", b.PostPromotionAnalysis != nil, "it counts as successful")
-	r.drop(at+"antiAffinity", b.AntiAffinity != nil, "simulated pods are placed anywhere")
-	r.drop(at+"scaleDownDelayRevisionLimit", b.ScaleDownDelayRevisionLimit != nil, "the model does not know it")
-	r.drop(at+"activeMetadata", b.ActiveMetadata != nil, "no claim is about it")
-	r.drop(at+"previewMetadata", b.PreviewMetadata != nil, "no claim is about it")
+	r.noteDropped(at+"postPromotionAnalysis", b.PostPromotionAnalysis != nil, "it counts as successful")
+	r.noteDropped(at+"antiAffinity", b.AntiAffinity != nil, "simulated pods are placed anywhere")
+	r.noteDropped(at+"scaleDownDelayRevisionLimit", b.ScaleDownDelayRevisionLimit != nil, "the model does not know it")
+	r.noteDropped(at+"activeMetadata", b.ActiveMetadata != nil, "no claim is about it")
+	r.noteDropped(at+"previewMetadata", b.PreviewMetadata != nil, "no claim is about it")
 	b.PrePromotionAnalysis, b.PostPromotionAnalysis, b.AntiAffinity, b.ScaleDownDelayRevisionLimit = nil, nil, nil, nil
 	b.ActiveMetadata, b.PreviewMetadata = nil, nil
 	if b.PreviewService == "" {
 		b.PreviewService = b.ActiveService + "-preview"
-		r.replace(at+"previewService is %s: the model knows no Rollout without one", b.PreviewService)
+		r.noteReplaced(at+"previewService is %s: the model knows no Rollout without one", b.PreviewService)
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 // skippedStepKinds lists the step kinds that a drill treats as immediately successful, with what
 // that omits.
-var passed = []struct {
+var skippedStepKinds = []struct {
 	kind string
 	make func() Passed
 	left string
@@ -23,8 +23,8 @@ var passed = []struct {
 	{"plugin", func() Passed { return Passed{Plugin: &v1alpha1.PluginStep{}} }, "the plugin is not called"},
 }
 
-func passedByName(kind string) (Passed, bool) {
-	for _, p := range passed {
+func skippedStepByName(kind string) (Passed, bool) {
+	for _, p := range skippedStepKinds {
 		if p.kind == kind {
 			return p.make(), true
 		}
@@ -50,13 +50,13 @@ func (p Passed) kind() string {
 }
 
 // HasManagedRoute reports whether any step creates or removes a header or mirror route.
-func (s Steps) Route() bool {
+func (s Steps) HasManagedRoute() bool {
 	return slices.ContainsFunc(s, func(step Step) bool { return step.SetHeaderRoute != nil || step.SetMirrorRoute != nil })
 }
 
 // withPlaceholders replaces each skipped step with a setWeight to the current weight, so that step
 // indices stay the same. Both the controller and the model receive these steps.
-func (s Steps) played() Steps {
+func (s Steps) withPlaceholders() Steps {
 	out, weight := make(Steps, len(s)), 0
 	for i, step := range s {
 		if step.kind() != "" {
@@ -74,7 +74,7 @@ func (s Steps) played() Steps {
 func (s Steps) Notes() []string {
 	var out []string
 	for i, step := range s {
-		for _, p := range passed {
+		for _, p := range skippedStepKinds {
 			if step.kind() == p.kind {
 				out = append(out, fmt.Sprintf("steps[%d], %s, counts as successful at once: %s", i, p.kind, p.left))
 			}
@@ -85,9 +85,9 @@ func (s Steps) Notes() []string {
 
 // SkippedStepKinds returns the names of the step kinds that a drill treats as immediately
 // successful.
-func PassedKinds() []string {
+func SkippedStepKinds() []string {
 	var out []string
-	for _, p := range passed {
+	for _, p := range skippedStepKinds {
 		out = append(out, p.kind)
 	}
 	return out
@@ -95,7 +95,7 @@ func PassedKinds() []string {
 
 // ModelWithAnalyses returns the model steps for a script that specifies how analyses and
 // experiments end. It also returns notes on the steps that are still skipped.
-func (s Steps) Analysed() ([]rollouts.Step, []string) {
+func (s Steps) ModelWithAnalyses() ([]rollouts.CanaryStep, []string) {
 	out, others := s.Model(), slices.Clone(s)
 	for i, step := range s {
 		if step.Analysis != nil || step.Experiment != nil {

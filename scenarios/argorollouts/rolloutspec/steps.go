@@ -72,7 +72,7 @@ func PauseFor(d time.Duration) Step {
 }
 
 // PauseIndefinitely returns a pause step that lasts until the Rollout is promoted.
-func Forever() Step { return Step{Pause: &Pause{}} }
+func PauseIndefinitely() Step { return Step{Pause: &Pause{}} }
 
 // plain is Step without its custom JSON decoding.
 type plain Step
@@ -92,7 +92,7 @@ func (s *Step) UnmarshalJSON(text []byte) error {
 		if err := json.Unmarshal(text, &word); err != nil {
 			return err
 		}
-		return s.short(word)
+		return s.parseShortForm(word)
 	}
 	if len(text) == 0 || text[0] != '{' {
 		var weight *int
@@ -115,8 +115,8 @@ func (s *Step) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-func (s *Step) short(word string) error {
-	if passed, ok := passedByName(word); ok {
+func (s *Step) parseShortForm(word string) error {
+	if passed, ok := skippedStepByName(word); ok {
 		*s = Step{Passed: passed}
 		return nil
 	}
@@ -158,7 +158,7 @@ const maxSteps = 500
 // CheckLength returns an error about field if there are too many steps to simulate.
 func (s Steps) CheckLength(field string) error {
 	if len(s) > maxSteps {
-		return scenario.Refuse(field, "%d steps exceed the limit of %d", len(s), maxSteps)
+		return scenario.NewFieldError(field, "%d steps exceed the limit of %d", len(s), maxSteps)
 	}
 	return nil
 }
@@ -172,17 +172,17 @@ func (s Steps) Check() error {
 	for i, step := range s {
 		field := fmt.Sprintf("steps[%d]", i)
 		if w := step.SetWeight; w != nil && (*w < 0 || *w > 100) {
-			return scenario.Refuse(field+".setWeight", "%d is no weight, expected 0 to 100", *w)
+			return scenario.NewFieldError(field+".setWeight", "%d is no weight, expected 0 to 100", *w)
 		}
 		if p := step.Pause; p != nil && p.Duration != nil && p.Duration.Std()%time.Second != 0 {
-			return scenario.Refuse(field+".pause.duration", "%s is no whole number of seconds, which is what Rollouts counts in", p.Duration)
+			return scenario.NewFieldError(field+".pause.duration", "%s is no whole number of seconds, which is what Rollouts counts in", p.Duration)
 		}
 		if c := step.SetCanaryScale; c != nil {
 			if c.Weight != nil && (*c.Weight < 0 || *c.Weight > 100) {
-				return scenario.Refuse(field+".setCanaryScale.weight", "%d is no weight, expected 0 to 100", *c.Weight)
+				return scenario.NewFieldError(field+".setCanaryScale.weight", "%d is no weight, expected 0 to 100", *c.Weight)
 			}
 			if c.Replicas != nil && *c.Replicas < 0 {
-				return scenario.Refuse(field+".setCanaryScale.replicas", "%d is negative", *c.Replicas)
+				return scenario.NewFieldError(field+".setCanaryScale.replicas", "%d is negative", *c.Replicas)
 			}
 		}
 	}
@@ -216,7 +216,7 @@ func (s Step) String() string {
 
 // WithIndefinitePauses returns a copy in which timed pauses are indefinite, and a note if any was
 // changed.
-func (s Steps) Endless() (Steps, []string) {
+func (s Steps) WithIndefinitePauses() (Steps, []string) {
 	out := slices.Clone(s)
 	var notes []string
 	for i, step := range s {
@@ -229,15 +229,15 @@ func (s Steps) Endless() (Steps, []string) {
 }
 
 // Model converts the steps to model steps.
-func (s Steps) Model() []rollouts.Step {
-	var out []rollouts.Step
-	for _, step := range s.played() {
+func (s Steps) Model() []rollouts.CanaryStep {
+	var out []rollouts.CanaryStep
+	for _, step := range s.withPlaceholders() {
 		out = append(out, step.model())
 	}
 	return out
 }
 
-func (s Step) model() rollouts.Step {
+func (s Step) model() rollouts.CanaryStep {
 	switch {
 	case s.SetWeight != nil:
 		return rollouts.SetWeight(*s.SetWeight)
@@ -247,5 +247,5 @@ func (s Step) model() rollouts.Step {
 		return rollouts.PauseForever()
 	}
 	c := s.SetCanaryScale
-	return rollouts.Step{SetCanaryScale: &rollouts.CanaryScale{Replicas: c.Replicas, Weight: c.Weight, MatchTrafficWeight: c.MatchTrafficWeight}}
+	return rollouts.CanaryStep{SetCanaryScale: &rollouts.CanaryScale{Replicas: c.Replicas, Weight: c.Weight, MatchTrafficWeight: c.MatchTrafficWeight}}
 }

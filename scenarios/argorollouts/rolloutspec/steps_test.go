@@ -76,7 +76,7 @@ func TestStepForms(t *testing.T) {
 }
 
 // Steps that a drill cannot run keep their index and leave the weight unchanged.
-func TestStepsThatArePassedAtOnce(t *testing.T) {
+func TestSkippedStepsKeepIndexAndWeight(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]struct{ played, notes string }{
 		`["analysis",20,{"setCanaryScale":{"replicas":3}},"experiment",50,"plugin"]`: {
@@ -89,9 +89,9 @@ func TestStepsThatArePassedAtOnce(t *testing.T) {
 		if err := json.Unmarshal([]byte(text), &steps); err != nil {
 			t.Fatal(err)
 		}
-		raw, err := json.Marshal(runner.StepsOf(steps.Model()))
-		var played rolloutspec.Steps
-		if err := errors.Join(err, json.Unmarshal(raw, &played)); err != nil {
+		raw, err := json.Marshal(runner.ToCanarySteps(steps.Model()))
+		var effective rolloutspec.Steps
+		if err := errors.Join(err, json.Unmarshal(raw, &effective)); err != nil {
 			t.Fatal(err)
 		}
 		notes := ""
@@ -99,8 +99,8 @@ func TestStepsThatArePassedAtOnce(t *testing.T) {
 			where, _, _ := strings.Cut(n, "counts as successful at once")
 			notes += where
 		}
-		if played.String() != want.played || notes != want.notes || len(steps.Model()) != len(steps) {
-			t.Errorf("%s is played as %s, want %s; notes %q", text, played, want.played, notes)
+		if effective.String() != want.played || notes != want.notes || len(steps.Model()) != len(steps) {
+			t.Errorf("%s is played as %s, want %s; notes %q", text, effective, want.played, notes)
 		}
 	}
 }
@@ -139,7 +139,7 @@ func TestExpectedTimeFollowsTheParameters(t *testing.T) {
 	} {
 		p := base
 		c.change(&p)
-		if got := (rollback.Base{}).Expected(&p) - (rollback.Base{}).Expected(&base); got != c.longer {
+		if got := (rollback.Base{}).ExpectedDuration(&p) - (rollback.Base{}).ExpectedDuration(&base); got != c.longer {
 			t.Errorf("%s: %s longer, want %s", name, got, c.longer)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 
 // paramValue is a parameter's value in the manifest and its field path. If set is false, the value
 // is the Argo Rollouts default.
-type value struct {
+type paramValue struct {
 	path string
 	of   any
 	set  bool
@@ -22,7 +22,9 @@ type value struct {
 	note string
 }
 
-func at(path string, of any, set bool) value { return value{path: path, of: of, set: set} }
+func newParamValue(path string, of any, set bool) paramValue {
+	return paramValue{path: path, of: of, set: set}
+}
 
 // Defaults of Argo Rollouts: utils/defaults/defaults.go:28, :30 and :32 (v1.8.2).
 const (
@@ -32,14 +34,14 @@ const (
 )
 
 // checkSupported rejects Rollout features that the model cannot simulate.
-func (r *reading) suits(itself bool) error {
+func (r *manifestReader) checkSupported(createsRollout bool) error {
 	canary := r.typed.Spec.Strategy.Canary
 	if canary == nil {
 		return nil
 	}
 	const at = "spec.strategy.canary."
 	routing := canary.TrafficRouting
-	if canary.PingPong != nil && (!itself || routing == nil || routing.Istio == nil || routing.Istio.DestinationRule != nil || len(routing.Istio.VirtualServices) > 1 || canary.StableService != "") {
+	if canary.PingPong != nil && (!createsRollout || routing == nil || routing.Istio == nil || routing.Istio.DestinationRule != nil || len(routing.Istio.VirtualServices) > 1 || canary.StableService != "") {
 		return errors.New(at + "pingPong: the model knows Services that take turns with Istio only, behind one VirtualService and without other Services, and only in scenario rollout")
 	}
 	if routing == nil {
@@ -56,12 +58,12 @@ func (r *reading) suits(itself bool) error {
 	case routing.Istio == nil && (canary.CanaryService == "" || canary.StableService == ""):
 		return errors.New(at + "canaryService and stableService: one is missing, and without Istio the controller wants both")
 	case routing.Istio != nil:
-		return r.suitsIstio(routing.Istio)
+		return r.checkIstioSupported(routing.Istio)
 	}
 	return nil
 }
 
-func (r *reading) suitsIstio(istio *v1alpha1.IstioTrafficRouting) error {
+func (r *manifestReader) checkIstioSupported(istio *v1alpha1.IstioTrafficRouting) error {
 	const at = "spec.strategy.canary.trafficRouting.istio"
 	services := VirtualServices(istio)
 	switch canary := r.typed.Spec.Strategy.Canary; {
@@ -90,7 +92,7 @@ func VirtualServices(istio *v1alpha1.IstioTrafficRouting) []v1alpha1.IstioVirtua
 
 // router returns the name of the traffic router that the controller would use, or "" if it would
 // find none.
-func (r *reading) router() string {
+func (r *manifestReader) router() string {
 	t := r.typed.Spec.Strategy.Canary.TrafficRouting
 	switch {
 	case t.Istio != nil:
@@ -116,16 +118,16 @@ func (r *reading) router() string {
 }
 
 // values returns the manifest's values by parameter name. All scenarios use the same names.
-func (r *reading) values() map[string]value {
+func (r *manifestReader) values() map[string]paramValue {
 	spec := r.typed.Spec
-	out := map[string]value{
+	out := map[string]paramValue{
 		"replicas":                r.replicas(),
-		"progressDeadlineSeconds": at("spec.progressDeadlineSeconds", or(spec.ProgressDeadlineSeconds, progressDeadline), spec.ProgressDeadlineSeconds != nil),
-		"progressDeadlineAbort":   at("spec.progressDeadlineAbort", spec.ProgressDeadlineAbort, spec.ProgressDeadlineAbort),
-		"rollbackWindow":          at("spec.rollbackWindow", 0, false),
+		"progressDeadlineSeconds": newParamValue("spec.progressDeadlineSeconds", intOrDefault(spec.ProgressDeadlineSeconds, progressDeadline), spec.ProgressDeadlineSeconds != nil),
+		"progressDeadlineAbort":   newParamValue("spec.progressDeadlineAbort", spec.ProgressDeadlineAbort, spec.ProgressDeadlineAbort),
+		"rollbackWindow":          newParamValue("spec.rollbackWindow", 0, false),
 	}
 	if spec.RollbackWindow != nil {
-		out["rollbackWindow"] = at("spec.rollbackWindow.revisions", spec.RollbackWindow.Revisions, true)
+		out["rollbackWindow"] = newParamValue("spec.rollbackWindow.revisions", spec.RollbackWindow.Revisions, true)
 	}
 	if spec.Strategy.BlueGreen != nil {
 		r.blueGreen(out, *spec.Strategy.BlueGreen)
@@ -135,22 +137,22 @@ func (r *reading) values() map[string]value {
 	return out
 }
 
-func (r *reading) canary(out map[string]value, canary v1alpha1.CanaryStrategy) {
-	put := func(name string, v any, set bool) { out[name] = at("spec.strategy.canary."+name, v, set) }
+func (r *manifestReader) canary(out map[string]paramValue, canary v1alpha1.CanaryStrategy) {
+	put := func(name string, v any, set bool) { out[name] = newParamValue("spec.strategy.canary."+name, v, set) }
 	steps := canary.Steps
 	if steps == nil {
 		steps = []v1alpha1.CanaryStep{}
 	}
 	put("steps", steps, len(steps) > 0)
-	put("minPodsPerReplicaSet", or(canary.MinPodsPerReplicaSet, 0), canary.MinPodsPerReplicaSet != nil)
+	put("minPodsPerReplicaSet", intOrDefault(canary.MinPodsPerReplicaSet, 0), canary.MinPodsPerReplicaSet != nil)
 	put("dynamicStableScale", canary.DynamicStableScale, canary.DynamicStableScale)
-	put("scaleDownDelaySeconds", or(canary.ScaleDownDelaySeconds, scaleDownDelay), canary.ScaleDownDelaySeconds != nil)
-	put("abortScaleDownDelaySeconds", or(canary.AbortScaleDownDelaySeconds, -1), canary.AbortScaleDownDelaySeconds != nil)
+	put("scaleDownDelaySeconds", intOrDefault(canary.ScaleDownDelaySeconds, scaleDownDelay), canary.ScaleDownDelaySeconds != nil)
+	put("abortScaleDownDelaySeconds", intOrDefault(canary.AbortScaleDownDelaySeconds, -1), canary.AbortScaleDownDelaySeconds != nil)
 	if t := canary.ReplicaProgressThreshold; t != nil {
-		out["threshold"] = at("spec.strategy.canary.replicaProgressThreshold.type", map[v1alpha1.ProgressType]string{
+		out["threshold"] = newParamValue("spec.strategy.canary.replicaProgressThreshold.type", map[v1alpha1.ProgressType]string{
 			v1alpha1.ProgressTypePods: "pods", v1alpha1.ProgressTypePercentage: "percent",
 		}[t.Type], true)
-		out["enough"] = at("spec.strategy.canary.replicaProgressThreshold.value", t.Value, true)
+		out["enough"] = newParamValue("spec.strategy.canary.replicaProgressThreshold.value", t.Value, true)
 	}
 	routing := rollouts.RoutingServices
 	switch {
@@ -159,14 +161,14 @@ func (r *reading) canary(out map[string]value, canary v1alpha1.CanaryStrategy) {
 	case canary.PingPong == nil && (canary.CanaryService == "" || canary.StableService == ""):
 		routing = rollouts.RoutingSubsets
 	}
-	out["routing"] = at("spec.strategy.canary.trafficRouting", routing, canary.TrafficRouting != nil)
+	out["routing"] = newParamValue("spec.strategy.canary.trafficRouting", routing, canary.TrafficRouting != nil)
 }
 
-func (r *reading) blueGreen(out map[string]value, blue v1alpha1.BlueGreenStrategy) {
-	put := func(name string, v any, set bool) { out[name] = at("spec.strategy.blueGreen."+name, v, set) }
-	put("previewReplicaCount", or(blue.PreviewReplicaCount, 0), blue.PreviewReplicaCount != nil)
-	put("scaleDownDelaySeconds", or(blue.ScaleDownDelaySeconds, scaleDownDelay), blue.ScaleDownDelaySeconds != nil)
-	put("abortScaleDownDelaySeconds", or(blue.AbortScaleDownDelaySeconds, abortDelay), blue.AbortScaleDownDelaySeconds != nil)
+func (r *manifestReader) blueGreen(out map[string]paramValue, blue v1alpha1.BlueGreenStrategy) {
+	put := func(name string, v any, set bool) { out[name] = newParamValue("spec.strategy.blueGreen."+name, v, set) }
+	put("previewReplicaCount", intOrDefault(blue.PreviewReplicaCount, 0), blue.PreviewReplicaCount != nil)
+	put("scaleDownDelaySeconds", intOrDefault(blue.ScaleDownDelaySeconds, scaleDownDelay), blue.ScaleDownDelaySeconds != nil)
+	put("abortScaleDownDelaySeconds", intOrDefault(blue.AbortScaleDownDelaySeconds, abortDelay), blue.AbortScaleDownDelaySeconds != nil)
 	approval := "none"
 	switch {
 	case blue.AutoPromotionEnabled != nil && !*blue.AutoPromotionEnabled:
@@ -175,10 +177,10 @@ func (r *reading) blueGreen(out map[string]value, blue v1alpha1.BlueGreenStrateg
 		approval = "seconds"
 		put("autoPromotionSeconds", blue.AutoPromotionSeconds, true)
 	}
-	out["approval"] = at("spec.strategy.blueGreen.autoPromotionEnabled", approval, blue.AutoPromotionEnabled != nil)
+	out["approval"] = newParamValue("spec.strategy.blueGreen.autoPromotionEnabled", approval, blue.AutoPromotionEnabled != nil)
 }
 
-func or(n *int32, fallback int) int {
+func intOrDefault(n *int32, fallback int) int {
 	if n == nil {
 		return fallback
 	}
@@ -188,13 +190,13 @@ func or(n *int32, fallback int) int {
 // replicas returns the maximum of the Rollout's autoscaler if it has one, and spec.replicas
 // otherwise. The maximum is the worst case, because a new version's first pods are then the
 // smallest fraction of the total.
-func (r *reading) replicas() value {
-	if by := r.fleet.Scaler(r.from); by != nil {
+func (r *manifestReader) replicas() paramValue {
+	if by := r.manifests.Scaler(r.from); by != nil {
 		called := by.GetKind() + " " + by.GetName()
-		return value{path: by.MostAt + " of " + called, of: by.Most, set: true,
-			note: fmt.Sprintf("replicas are %d, the most that %s allows; it is not there itself", by.Most, called)}
+		return paramValue{path: by.MaxField + " of " + called, of: by.Max, set: true,
+			note: fmt.Sprintf("replicas are %d, the most that %s allows; it is not there itself", by.Max, called)}
 	}
-	out := value{path: "spec.replicas", of: or(r.typed.Spec.Replicas, 1), set: true}
+	out := paramValue{path: "spec.replicas", of: intOrDefault(r.typed.Spec.Replicas, 1), set: true}
 	if r.typed.Spec.Replicas == nil {
 		out.note = "spec.replicas is not set, which is 1"
 	}
@@ -203,7 +205,7 @@ func (r *reading) replicas() value {
 
 // clampDelay limits a delay to the parameter's bounds, which affects only the run's duration. It
 // returns other values unchanged.
-func (r *reading) bounded(p scenario.Param, v value) any {
+func (r *manifestReader) clampDelay(p scenario.Param, v paramValue) any {
 	var low, high int
 	n, isNumber := v.of.(int)
 	if _, err := fmt.Sscanf(p.Bounds, "%d to %d", &low, &high); err != nil || !isNumber || !strings.HasSuffix(p.Name, "DelaySeconds") || low <= n && n <= high {

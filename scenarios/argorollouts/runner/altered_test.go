@@ -18,29 +18,29 @@ import (
 )
 
 // alteration tampers with a real recording.
-type alteration = func(*enginetest.Tape)
+type alteration = func(*enginetest.Recording)
 
 // objectSelector selects the objects of one resource that match a predicate.
-type objects struct {
+type objectSelector struct {
 	resource string
 	match    func(*recording.Object, *series.View) bool
 }
 
-func where(resource string, match func(*series.View) bool) objects {
-	return objects{resource, func(_ *recording.Object, v *series.View) bool { return match == nil || match(v) }}
+func where(resource string, match func(*series.View) bool) objectSelector {
+	return objectSelector{resource, func(_ *recording.Object, v *series.View) bool { return match == nil || match(v) }}
 }
 
 var (
 	rollout, sets, routes, services = where(runner.Rollouts, nil), where(runner.ReplicaSets, nil), where(runner.VirtualServices, nil), where(runner.Services, nil)
 
-	scaler   = where(autoscaling.Autoscalers, nil)
+	scaler   = where(autoscaling.HPAs, nil)
 	degraded = where(runner.Rollouts, func(v *series.View) bool { return v.Status.Phase == "Degraded" })
 	at30     = where(runner.VirtualServices, func(v *series.View) bool { return v.Spec.HTTP[len(v.Spec.HTTP)-1].Route[1].Weight == 30 })
-	lease    = where("leases.coordination.k8s.io", func(v *series.View) bool { return v.Metadata.Name == argorollouts.Lock })
+	lease    = where("leases.coordination.k8s.io", func(v *series.View) bool { return v.Metadata.Name == argorollouts.LeaseName })
 )
 
 // sized selects the ReplicaSet of version while it has the given size.
-func sized(version string, size int) objects {
+func sized(version string, size int) objectSelector {
 	return where(runner.ReplicaSets, func(v *series.View) bool {
 		return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version && *v.Spec.Replicas == size
 	})
@@ -48,11 +48,11 @@ func sized(version string, size int) objects {
 
 // setFrom sets a field in every selected object from a step onward. Without a path it drops their
 // records.
-func (of objects) from(step string, value any, path ...string) alteration {
-	return func(tp *enginetest.Tape) {
+func (of objectSelector) setFrom(step string, value any, path ...string) alteration {
+	return func(tp *enginetest.Recording) {
 		for i, begin := len(tp.Facts)-1, tp.StepBegin(step); i > begin; i-- {
 			switch o := tp.Facts[i].Object; {
-			case o == nil || o.Resource != of.resource || !tp.Is(i, of.match):
+			case o == nil || o.Resource != of.resource || !tp.Matches(i, of.match):
 			case path == nil:
 				tp.Drop(i)
 			default:
@@ -64,8 +64,8 @@ func (of objects) from(step string, value any, path ...string) alteration {
 
 // writeAgain repeats the first selected object's record at the start of a step, and sets the field
 // at path if one is given.
-func (of objects) again(step string, value any, path ...string) alteration {
-	return func(tp *enginetest.Tape) {
+func (of objectSelector) writeAgain(step string, value any, path ...string) alteration {
+	return func(tp *enginetest.Recording) {
 		i := tp.Insert(tp.StepBegin(step), tp.Find(of.resource, 0, of.match), func(*recording.Object) {})
 		tp.Facts[i].T++ // strictly after the start of the step
 		if tp.Set(i, fmt.Sprint(tp.Facts[i].Object.RV), "metadata", "resourceVersion"); path != nil {
@@ -77,48 +77,48 @@ func (of objects) again(step string, value any, path ...string) alteration {
 	}
 }
 
-func add(step string, f recording.Fact) alteration {
-	return func(tp *enginetest.Tape) {
+func add(step string, f recording.Record) alteration {
+	return func(tp *enginetest.Recording) {
 		at := tp.StepBegin(step)
 		f.T = tp.Facts[at].T + 1
 		tp.Facts = slices.Insert(tp.Facts, at+1, f)
 	}
 }
 
-func say(step string, process int, message string) alteration {
-	return add(step, recording.Fact{Log: &recording.Log{Component: argorollouts.Name, Process: process, Line: `{"msg":"` + message + `"}`}})
+func addLogLine(step string, process int, message string) alteration {
+	return add(step, recording.Record{Log: &recording.Log{Component: argorollouts.Name, Process: process, Line: `{"msg":"` + message + `"}`}})
 }
 
-func unsay(text string) alteration {
-	return func(tp *enginetest.Tape) {
-		tp.Facts = slices.DeleteFunc(tp.Facts, func(f recording.Fact) bool { return f.Log != nil && strings.Contains(f.Log.Line, text) })
+func dropLogLines(text string) alteration {
+	return func(tp *enginetest.Recording) {
+		tp.Facts = slices.DeleteFunc(tp.Facts, func(f recording.Record) bool { return f.Log != nil && strings.Contains(f.Log.Line, text) })
 	}
 }
 
 // setReconcileCount makes the recording show n reconciles, all within the quiet period.
-func passes(n float64) alteration {
+func setReconcileCount(n float64) alteration {
 	const count = "rollout_reconcile_count"
-	return func(tp *enginetest.Tape) {
+	return func(tp *enginetest.Recording) {
 		for _, f := range tp.Facts {
 			if f.Sample != nil && f.Sample.Series == count {
-				f.Sample.Value = n * runner.Truth(f.T > tp.Facts[tp.StepBegin(quiet)].T).Num
+				f.Sample.Value = n * runner.BoolValue(f.T > tp.Facts[tp.StepBegin(quiet)].T).Num
 			}
 		}
-		add(quiet, recording.Fact{Sample: &recording.Sample{Series: count, Labels: map[string]string{"name": runner.Name}, Value: n}})(tp)
+		add(quiet, recording.Record{Sample: &recording.Sample{Series: count, Labels: map[string]string{"name": runner.RolloutName}, Value: n}})(tp)
 	}
 }
 
 // failAtStep truncates the recording after step and marks the step as failed.
-func fails(step string) alteration {
-	return func(tp *enginetest.Tape) {
-		i := slices.IndexFunc(tp.Facts, func(f recording.Fact) bool { return f.Step != nil && f.Step.Name == step && f.Step.Phase == "end" })
+func failAtStep(step string) alteration {
+	return func(tp *enginetest.Recording) {
+		i := slices.IndexFunc(tp.Facts, func(f recording.Record) bool { return f.Step != nil && f.Step.Name == step && f.Step.Phase == "end" })
 		tp.Facts[i].Step.Error, tp.Facts = "a healthy controller: not reached", tp.Facts[:i+1]
 	}
 }
 
 // asRelease relabels the recording as one of another controller release.
-func as(version string) alteration {
-	return func(tp *enginetest.Tape) {
+func asRelease(version string) alteration {
+	return func(tp *enginetest.Recording) {
 		for i, component := range tp.Header.Components {
 			if component.Name == argorollouts.Name {
 				tp.Header.Components[i].Version = version
@@ -128,14 +128,14 @@ func as(version string) alteration {
 }
 
 const (
-	real   = "testdata/real-"
-	listed = "../../../results/baselines/rollouts-catalogue-b/"
-	scaled = "../../../results/baselines/rollouts-catalogue-a/canary-autoscaled-"
-	told   = "../../../results/baselines/rollouts-reports/rollout-"
-	moved  = "../../../results/baselines/rollouts-moves/rollout-"
-	flight = "../../../results/baselines/rollouts-mid-flight/upgrade-mid-flight-"
+	real     = "testdata/real-"
+	listed   = "../../../results/baselines/rollouts-catalogue-b/"
+	scaled   = "../../../results/baselines/rollouts-catalogue-a/canary-autoscaled-"
+	reported = "../../../results/baselines/rollouts-reports/rollout-"
+	moved    = "../../../results/baselines/rollouts-moves/rollout-"
+	flight   = "../../../results/baselines/rollouts-mid-flight/upgrade-mid-flight-"
 
-	update, load, start, away, quiet = "update to v2", "the load changes", "start v1.9.2", "no controller", runner.StepQuiet
+	update, trafficLoad, start, away, quiet = "update to v2", "the load changes", "start v1.9.2", "no controller", runner.StepQuiet
 )
 
 // alterations maps real recordings to claims, and each claim to alterations that must break it.
@@ -150,103 +150,103 @@ var alterations = map[string]map[string][]alteration{
 	real + "v1.8.3-routed-before-the-status": nil,
 	real + "v1.9.2-routed-before-the-status": nil,
 	real + "v1.9.2-node-dies-at-25": {
-		"abort":    {rollout.from("5: retry", true, "status", "abort")},
-		"steps":    {rollout.from("5: retry", 4, "status", "currentStepIndex")},
-		"final-v2": {sets.from("5: retry", 1, "status", "availableReplicas")},
-		"size-v1":  {sets.again("5: retry", 13, "spec", "replicas")},
+		"abort":    {rollout.setFrom("5: retry", true, "status", "abort")},
+		"steps":    {rollout.setFrom("5: retry", 4, "status", "currentStepIndex")},
+		"final-v2": {sets.setFrom("5: retry", 1, "status", "availableReplicas")},
+		"size-v1":  {sets.writeAgain("5: retry", 13, "spec", "replicas")},
 	},
-	told + "3724-a-preview-loses-its-pod-argo-rollouts-v1.8.3-1": {"analysis-2": {as("v1.8.4")}, "active": {as("v1.9.2")}},
-	told + "5006-ping-pong-argo-rollouts-v1.10.1-1":              {"weights": {rollout.from("3: promote", "ping", "status", "canary", "stablePingPong")}},
+	reported + "3724-a-preview-loses-its-pod-argo-rollouts-v1.8.3-1": {"analysis-2": {asRelease("v1.8.4")}, "active": {asRelease("v1.9.2")}},
+	reported + "5006-ping-pong-argo-rollouts-v1.10.1-1":              {"weights": {rollout.setFrom("3: promote", "ping", "status", "canary", "stablePingPong")}},
 	// An analysis fails and is retried. After a failed preview analysis the two releases behave
 	// differently.
 	moved + "analysed-argo-rollouts-v1.8.2-1":              nil,
 	moved + "analysed-argo-rollouts-v1.10.1-1":             nil,
-	moved + "blue-green-argo-rollouts-v1.8.2-1":            {"active": {as("v1.10.1")}},
-	moved + "blue-green-argo-rollouts-v1.10.1-1":           {"active": {as("v1.8.2")}},
-	moved + "restarted-and-edited-argo-rollouts-v1.10.1-1": {"restarted-1": {unsay("restarting Pod")}},
+	moved + "blue-green-argo-rollouts-v1.8.2-1":            {"active": {asRelease("v1.10.1")}},
+	moved + "blue-green-argo-rollouts-v1.10.1-1":           {"active": {asRelease("v1.8.2")}},
+	moved + "restarted-and-edited-argo-rollouts-v1.10.1-1": {"restarted-1": {dropLogLines("restarting Pod")}},
 	moved + "restarted-and-edited-argo-rollouts-v1.8.2-1": {
-		"restarted-1": {unsay("restarting Pod")},
-		"least-1":     {sets.from("1: restart pods", 7, "status", "availableReplicas")},
-		"desired":     {scaler.from("6: load 150", 8, "status", "desiredReplicas")},
+		"restarted-1": {dropLogLines("restarting Pod")},
+		"least-1":     {sets.setFrom("1: restart pods", 7, "status", "availableReplicas")},
+		"desired":     {scaler.setFrom("6: load 150", 8, "status", "desiredReplicas")},
 	},
 	real + "v1.8.2-abort": {
-		"abort-weights":  {routes.from("abort", nil)},
-		"abort-events":   {unsay(`"RolloutAborted"`)},
-		"abort-switches": {unsay("SwitchService")},
-		"abort-status":   {rollout.from("abort delay", false, "status", "abort")},
-		"abort-delay":    {sized("v2", 0).again("abort delay", nil)},
-		"unwritten":      {services.again(quiet, nil), sets.again(quiet, nil)},
-		"reconciles":     {passes(100)},
-		"final-phase":    {rollout.from("abort", "Healthy", "status", "phase")},
+		"abort-weights":  {routes.setFrom("abort", nil)},
+		"abort-events":   {dropLogLines(`"RolloutAborted"`)},
+		"abort-switches": {dropLogLines("SwitchService")},
+		"abort-status":   {rollout.setFrom("abort delay", false, "status", "abort")},
+		"abort-delay":    {sized("v2", 0).writeAgain("abort delay", nil)},
+		"unwritten":      {services.writeAgain(quiet, nil), sets.writeAgain(quiet, nil)},
+		"reconciles":     {setReconcileCount(100)},
+		"final-phase":    {rollout.setFrom("abort", "Healthy", "status", "phase")},
 	},
-	real + "v1.8.2-dynamic":                  {"stable-sizes": {sized("v1", 10).from("abort", 9, "spec", "replicas")}},
-	real + "v1.8.2-zero-keeps-a-first-scale": {"restless": {unsay("SwitchService")}, "reconciles": {passes(0)}},
+	real + "v1.8.2-dynamic":                  {"stable-sizes": {sized("v1", 10).setFrom("abort", 9, "spec", "replicas")}},
+	real + "v1.8.2-zero-keeps-a-first-scale": {"restless": {dropLogLines("SwitchService")}, "reconciles": {setReconcileCount(0)}},
 	real + "v1.8.2-one-replica": {
-		"canary-sizes":    {sized("v2", 2).from(update, 1, "spec", "replicas")},
-		"update-to-v2-v1": {sized("v1", 1).from(update, 2, "spec", "replicas")},
-		"quiet":           {say(quiet, 0, "Rollout completed update to revision 2 (x): done")},
-		"weights":         {routes.from("promote past step 2", nil)},
+		"canary-sizes":    {sized("v2", 2).setFrom(update, 1, "spec", "replicas")},
+		"update-to-v2-v1": {sized("v1", 1).setFrom(update, 2, "spec", "replicas")},
+		"quiet":           {addLogLine(quiet, 0, "Rollout completed update to revision 2 (x): done")},
+		"weights":         {routes.setFrom("promote past step 2", nil)},
 	},
 	real + "v1.8.2-scaling-by-subsets": {
-		"exposure":    {sized("v2", 6).from("v2 becomes ready after the command", 5, "status", "availableReplicas")},
-		"weights":     {routes.from("the command", nil)},
-		"unwritten":   {where(runner.DestinationRules, nil).again(quiet, nil)},
-		"final-index": {rollout.from("the command", 4, "status", "currentStepIndex")},
+		"exposure":    {sized("v2", 6).setFrom("v2 becomes ready after the command", 5, "status", "availableReplicas")},
+		"weights":     {routes.setFrom("the command", nil)},
+		"unwritten":   {where(runner.DestinationRules, nil).writeAgain(quiet, nil)},
+		"final-index": {rollout.setFrom("the command", 4, "status", "currentStepIndex")},
 	},
 	real + "v1.8.3-deadline-abort": {
-		"deadline":     {degraded.again("progress deadline", nil), rollout.from("progress deadline", "Progressing", "status", "phase")},
-		"abort-events": {unsay("has timed out progressing")},
-		"canary-sizes": {sized("v2", 0).from("progress deadline", 5, "spec", "replicas")},
+		"deadline":     {degraded.writeAgain("progress deadline", nil), rollout.setFrom("progress deadline", "Progressing", "status", "phase")},
+		"abort-events": {dropLogLines("has timed out progressing")},
+		"canary-sizes": {sized("v2", 0).setFrom("progress deadline", 5, "spec", "replicas")},
 	},
 	scaled + "at-a-pause-argo-rollouts-v1.9.2-1": {
-		"early":               {at30.again("v2 becomes ready after the pause", nil)},
-		"replicas":            {rollout.from(load, 10, "spec", "replicas"), rollout.from(load, 17, "spec", "replicas")},
-		"the-load-changes-v1": {sized("v1", 16).from(load, 10, "spec", "replicas")},
-		"the-load-changes-v2": {sized("v2", 4).from(load, 2, "spec", "replicas")},
-		"desired":             {scaler.from("promote past step 4", 17, "status", "desiredReplicas")},
-		"active":              {scaler.from(update, []obj{{"type": "ScalingActive", "status": "False"}}, "status", "conditions")},
-		"syncs":               {scaler.from(update, nil)},
-		"quiet-autoscaler":    {rollout.again(quiet, 17, "spec", "replicas")},
+		"early":               {at30.writeAgain("v2 becomes ready after the pause", nil)},
+		"replicas":            {rollout.setFrom(trafficLoad, 10, "spec", "replicas"), rollout.setFrom(trafficLoad, 17, "spec", "replicas")},
+		"the-load-changes-v1": {sized("v1", 16).setFrom(trafficLoad, 10, "spec", "replicas")},
+		"the-load-changes-v2": {sized("v2", 4).setFrom(trafficLoad, 2, "spec", "replicas")},
+		"desired":             {scaler.setFrom("promote past step 4", 17, "status", "desiredReplicas")},
+		"active":              {scaler.setFrom(update, []obj{{"type": "ScalingActive", "status": "False"}}, "status", "conditions")},
+		"syncs":               {scaler.setFrom(update, nil)},
+		"quiet-autoscaler":    {rollout.writeAgain(quiet, 17, "spec", "replicas")},
 	},
-	scaled + "at-a-pause-by-subsets-argo-rollouts-v1.8.2-1":  {"v1-becomes-ready-weights": {at30.again("11 pods of v1 are ready", nil)}},
-	scaled + "at-a-pause-and-dynamic-argo-rollouts-v1.8.3-1": {"stable-sizes": {sized("v1", 12).from(update, 13, "spec", "replicas")}},
+	scaled + "at-a-pause-by-subsets-argo-rollouts-v1.8.2-1":  {"v1-becomes-ready-weights": {at30.writeAgain("11 pods of v1 are ready", nil)}},
+	scaled + "at-a-pause-and-dynamic-argo-rollouts-v1.8.3-1": {"stable-sizes": {sized("v1", 12).setFrom(update, 13, "spec", "replicas")}},
 	scaled + "issue-4847-a-canary-pod-is-adopted-argo-rollouts-v1.10.1-1": {
-		"replicas": {rollout.from(update, 10, "spec", "replicas")}, "desired": {scaler.from(update, 10, "status", "desiredReplicas")},
+		"replicas": {rollout.setFrom(update, 10, "spec", "replicas")}, "desired": {scaler.setFrom(update, 10, "status", "desiredReplicas")},
 	},
 	flight + "1.8-to-1.9-when-paused-1": {
-		"starts":        {fails(start)},
-		"lives":         {fails(quiet)},
-		"nobody-writes": {routes.again(away, nil), services.again(away, nil)},
-		"goes-on":       {rollout.from(start, 0, "status", "currentStepIndex")},
-		"steps":         {rollout.from(start, 2, "status", "currentStepIndex")},
-		"canary-sizes":  {sets.from(start, nil)},
-		"promotion":     {unsay("Completed all")},
-		"revisions": {rollout.from(start, "9", "metadata", "annotations", runner.RevisionAnnotation), rollout.from(start, "5f57f8dc9b", "status", "currentPodHash"),
-			sets.again(start, "another", "metadata", "name")},
+		"starts":        {failAtStep(start)},
+		"lives":         {failAtStep(quiet)},
+		"nobody-writes": {routes.writeAgain(away, nil), services.writeAgain(away, nil)},
+		"goes-on":       {rollout.setFrom(start, 0, "status", "currentStepIndex")},
+		"steps":         {rollout.setFrom(start, 2, "status", "currentStepIndex")},
+		"canary-sizes":  {sets.setFrom(start, nil)},
+		"promotion":     {dropLogLines("Completed all")},
+		"revisions": {rollout.setFrom(start, "9", "metadata", "annotations", runner.RevisionAnnotation), rollout.setFrom(start, "5f57f8dc9b", "status", "currentPodHash"),
+			sets.writeAgain(start, "another", "metadata", "name")},
 	},
 	flight + "1.8-to-1.9-when-scaling-1": {
-		"nobody-writes": {sized("v2", 3).again(away, 4, "spec", "replicas"), rollout.again(away, nil)}, "weights": {routes.from(start, nil)},
+		"nobody-writes": {sized("v2", 3).writeAgain(away, 4, "spec", "replicas"), rollout.writeAgain(away, nil)}, "weights": {routes.setFrom(start, nil)},
 	},
-	flight + "1.8-to-1.9-when-aborting-1":                      {"abort-status": {rollout.from(start, false, "status", "abort")}},
-	flight + "with-dynamicStableScale-from-v1.8.3-to-v1.9.2-1": {"weights": {routes.from("the rest of v1 becomes ready", nil)}},
+	flight + "1.8-to-1.9-when-aborting-1":                      {"abort-status": {rollout.setFrom(start, false, "status", "abort")}},
+	flight + "with-dynamicStableScale-from-v1.8.3-to-v1.9.2-1": {"weights": {routes.setFrom("the rest of v1 becomes ready", nil)}},
 	flight + "elected-how-graceful-1": {
-		"leaders":          {lease.from("v1.9.2 leads", "somebody", "spec", "holderIdentity"), lease.again(quiet, nil)},
-		"without-a-leader": {unsay("I am the new leader"), say(away, 2, "I am the new leader: x")},
-		"writers":          {say("roll back to v1", 2, "Patched: "), say(quiet, 1, "Patched: ")},
+		"leaders":          {lease.setFrom("v1.9.2 leads", "somebody", "spec", "holderIdentity"), lease.writeAgain(quiet, nil)},
+		"without-a-leader": {dropLogLines("I am the new leader"), addLogLine(away, 2, "I am the new leader: x")},
+		"writers":          {addLogLine("roll back to v1", 2, "Patched: "), addLogLine(quiet, 1, "Patched: ")},
 	},
-	listed + "blue-green-retried-argo-rollouts-v1.8.2-1":                                                 {"paused": {as("v1.10.1")}},
-	listed + "blue-green-3304-argo-rollouts-v1.8.2-1":                                                    {"active": {as("v1.10.1")}},
-	listed + "canary-superseded-third-argo-rollouts-v1.8.2-routing-subsets-1":                            {"to-nobody": {as("v1.9.2")}},
-	listed + "canary-superseded-third-with-a-stable-pod-missing-argo-rollouts-v1.8.2-routing-services-1": {"weights": {as("v1.7.2")}},
+	listed + "blue-green-retried-argo-rollouts-v1.8.2-1":                                                 {"paused": {asRelease("v1.10.1")}},
+	listed + "blue-green-3304-argo-rollouts-v1.8.2-1":                                                    {"active": {asRelease("v1.10.1")}},
+	listed + "canary-superseded-third-argo-rollouts-v1.8.2-routing-subsets-1":                            {"to-nobody": {asRelease("v1.9.2")}},
+	listed + "canary-superseded-third-with-a-stable-pod-missing-argo-rollouts-v1.8.2-routing-services-1": {"weights": {asRelease("v1.7.2")}},
 }
 
 func TestRealRecordingsPassUnlessAltered(t *testing.T) {
 	t.Parallel()
 	for dir, claims := range alterations {
-		enginetest.Pass(t, dir)
+		enginetest.AssertPass(t, dir)
 		for claim, all := range claims {
 			for _, alter := range all {
-				enginetest.AlterBreaks(t, filepath.Base(dir)+" "+claim, dir, alter, claim)
+				enginetest.AssertTamperingBreaks(t, filepath.Base(dir)+" "+claim, dir, alter, claim)
 			}
 		}
 	}
@@ -260,8 +260,8 @@ func TestAlteredOutcomes(t *testing.T) {
 		claim string
 		want  judge.Status
 	}{
-		"an autoscaler that does not look after the end may want anything": {scaled + "at-a-pause-argo-rollouts-v1.9.2-1", scaler.from(quiet, nil), "quiet-autoscaler", judge.Inconclusive},
-		"a controller that does not start leaves the rest untold":          {flight + "1.8-to-1.9-when-paused-1", fails(start), "weights", judge.Inconclusive},
+		"an autoscaler that does not look after the end may want anything": {scaled + "at-a-pause-argo-rollouts-v1.9.2-1", scaler.setFrom(quiet, nil), "quiet-autoscaler", judge.Inconclusive},
+		"a controller that does not start leaves the rest untold":          {flight + "1.8-to-1.9-when-paused-1", failAtStep(start), "weights", judge.Inconclusive},
 	} {
 		tp := enginetest.Load(t, c.dir)
 		c.alter(tp)
@@ -274,7 +274,7 @@ func TestAlteredOutcomes(t *testing.T) {
 func TestAControllerThatDoesNotStartFailsTheRun(t *testing.T) {
 	t.Parallel()
 	tp := enginetest.Load(t, flight+"1.8-to-1.9-when-paused-1")
-	fails(start)(tp)
+	failAtStep(start)(tp)
 	if v := tp.Verdict(); v.Outcome != judge.Fail || !strings.Contains(strings.Join(v.Reasons, "\n"), "claim starts") {
 		t.Errorf("%s: %q", v.Outcome, v.Reasons)
 	}
@@ -288,8 +288,8 @@ func TestGuardsOfRealRecordings(t *testing.T) {
 	}{
 		"an autoscaler at a pause":                   {scaled + "at-a-pause-argo-rollouts-v1.9.2-1", "excess", judge.Held},
 		"a canary pod that is adopted":               {scaled + "issue-4847-a-canary-pod-is-adopted-argo-rollouts-v1.10.1-1", "excess", judge.Broken},
-		"pods that end before their status says so":  {real + "v1.9.2-routed-before-the-status", runner.Nobody, judge.Broken},
-		"which only the order of the store can tell": {real + "v1.8.3-routed-before-the-status", runner.Nobody, judge.Broken},
+		"pods that end before their status says so":  {real + "v1.9.2-routed-before-the-status", runner.NoReadyPodTraffic, judge.Broken},
+		"which only the order of the store can tell": {real + "v1.8.3-routed-before-the-status", runner.NoReadyPodTraffic, judge.Broken},
 	} {
 		guards := enginetest.Load(t, c.dir).Verdict().Guards
 		if !slices.ContainsFunc(guards, func(g judge.GuardResult) bool { return g.ID == c.guard && g.Status == c.want }) {

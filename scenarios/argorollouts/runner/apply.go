@@ -22,19 +22,19 @@ import (
 type fields = map[string]any
 
 // ApplyMove applies the move of stop. It does not wait for the controller to react.
-func (s *Script) Act(ctx context.Context, stop rollouts.Stop) error {
-	defer func() { s.before, s.made = stop.Row, s.Stage.Clock.Now() }()
-	if err := s.ready(ctx, stop.Move); err != nil {
+func (s *Executor) ApplyMove(ctx context.Context, stop rollouts.MoveResult) error {
+	defer func() { s.previousRow, s.lastMoveAt = stop.Row, s.Stage.Clock.Now() }()
+	if err := s.updateReadiness(ctx, stop.Move); err != nil {
 		return err
 	}
-	if s.Instead != nil {
-		return s.Instead(ctx, stop)
+	if s.SendOverride != nil {
+		return s.SendOverride(ctx, stop)
 	}
 	return s.Send(ctx, stop.Move)
 }
 
 // updateReadiness tells the simulated pods how many of them may be ready after mv.
-func (s *Script) ready(ctx context.Context, mv rollouts.Move) error {
+func (s *Executor) updateReadiness(ctx context.Context, mv rollouts.RolloutMove) error {
 	pods := s.Stage.Readiness
 	if pods == nil || mv.Act == rollouts.ActElapse || mv.Act == rollouts.ActNone {
 		return nil
@@ -47,16 +47,16 @@ func (s *Script) ready(ctx context.Context, mv rollouts.Move) error {
 	if mv.Act != rollouts.ActReady {
 		return nil
 	}
-	defer pods.Hold(mv.Version, mv.Count)
-	if left := s.Ramp - s.Stage.Clock.Since(s.made); left > 0 && mv.Count == s.before.Available[mv.Version]+1 {
-		return s.Stage.Pass(ctx, left)
+	defer pods.KeepReady(mv.Version, mv.Count)
+	if left := s.Ramp - s.Stage.Clock.Since(s.lastMoveAt); left > 0 && mv.Count == s.previousRow.Available[mv.Version]+1 {
+		return s.Stage.Sleep(ctx, left)
 	}
 	return nil
 }
 
 // Send applies mv to the cluster or to the controller process. Moves that only change pod readiness
 // or let time pass need no action here.
-func (s *Script) Send(ctx context.Context, mv rollouts.Move) error {
+func (s *Executor) Send(ctx context.Context, mv rollouts.RolloutMove) error {
 	ro := &v1alpha1.Rollout{ObjectMeta: metav1.ObjectMeta{Namespace: s.Stage.Namespace, Name: s.names().rollout}}
 	switch mv.Act {
 	case rollouts.ActNone, rollouts.ActReady, rollouts.ActElapse:
@@ -64,7 +64,7 @@ func (s *Script) Send(ctx context.Context, mv rollouts.Move) error {
 	case rollouts.ActDeploy:
 		return s.deploy(ctx, ro, mv.Version)
 	case rollouts.ActSteps:
-		return s.patch(ctx, ro, fields{"strategy": fields{"canary": fields{"steps": StepsOf(mv.Steps)}}})
+		return s.patch(ctx, ro, fields{"strategy": fields{"canary": fields{"steps": ToCanarySteps(mv.Steps)}}})
 	case rollouts.ActReplicas:
 		return s.patch(ctx, ro, fields{"replicas": mv.Count})
 	case rollouts.ActWeight:
@@ -85,39 +85,39 @@ func (s *Script) Send(ctx context.Context, mv rollouts.Move) error {
 		if err := s.Stage.Controller.Stop(ctx); err != nil {
 			return err
 		}
-		s.running = cmp.Or(mv.Version, s.running)
-		return s.Stage.Controller.Start(ctx, s.running)
+		s.controllerVersion = cmp.Or(mv.Version, s.controllerVersion)
+		return s.Stage.Controller.Start(ctx, s.controllerVersion)
 	}
-	return s.command(ctx, ro, mv)
+	return s.runCommand(ctx, ro, mv)
 }
 
 // runCommand fetches the Rollout and applies a spec edit or a kubectl plugin command to it.
-func (s *Script) command(ctx context.Context, ro *v1alpha1.Rollout, mv rollouts.Move) error {
+func (s *Executor) runCommand(ctx context.Context, ro *v1alpha1.Rollout, mv rollouts.RolloutMove) error {
 	if err := s.Stage.Client.Get(ctx, client.ObjectKeyFromObject(ro), ro); err != nil {
 		return fmt.Errorf("the Rollout is not there: %w", err)
 	}
 	if mv.Act == rollouts.ActEdit {
 		before := ro.DeepCopy()
-		specify(&ro.Spec, *mv.Spec)
+		applySpec(&ro.Spec, *mv.Spec)
 		return s.Stage.Client.Patch(ctx, ro, client.MergeFrom(before))
 	}
-	c := argorollouts.CommandsOf(s.Stage.Client, scenario.ModelVersion(s.running))
-	return map[rollouts.Act]func(context.Context, *v1alpha1.Rollout) error{
+	c := argorollouts.NewCommands(s.Stage.Client, scenario.ModelVersion(s.controllerVersion))
+	return map[rollouts.MoveKind]func(context.Context, *v1alpha1.Rollout) error{
 		rollouts.ActPromote: c.Promote, rollouts.ActPromoteFull: c.PromoteFull, rollouts.ActSkipStep: c.SkipStep,
 		rollouts.ActSkipAll: c.SkipAllSteps, rollouts.ActAbort: c.Abort, rollouts.ActRetry: c.Retry,
 	}[mv.Act](ctx, ro)
 }
 
-func (s *Script) deploy(ctx context.Context, o client.Object, version string) error {
-	if s.Own != nil && s.Own.Workload != nil {
-		o = s.Own.Deployment()
+func (s *Executor) deploy(ctx context.Context, o client.Object, version string) error {
+	if s.UserRollout != nil && s.UserRollout.Workload != nil {
+		o = s.UserRollout.Deployment()
 	}
 	if s.created {
 		return s.patch(ctx, o, fields{"template": fields{"metadata": fields{"labels": fields{driver.VersionLabel: version}}}})
 	}
-	newest := s.running
+	newest := s.controllerVersion
 	for _, stop := range s.Stops { // install the CRDs of later releases before creating any object
-		if mv := stop.Move; mv.Act == rollouts.ActController && Newer(mv.Version, newest) {
+		if mv := stop.Move; mv.Act == rollouts.ActController && IsNewerRelease(mv.Version, newest) {
 			newest = mv.Version
 			if err := s.Stage.Install(ctx, newest); err != nil {
 				return err
@@ -129,11 +129,11 @@ func (s *Script) deploy(ctx context.Context, o client.Object, version string) er
 }
 
 // IsNewerRelease reports whether version a is a later release than version b.
-func Newer(a, b string) bool {
+func IsNewerRelease(a, b string) bool {
 	return semver.Compare(scenario.ModelVersion(a), scenario.ModelVersion(b)) > 0
 }
 
-func (s *Script) patch(ctx context.Context, o client.Object, spec fields) error {
+func (s *Executor) patch(ctx context.Context, o client.Object, spec fields) error {
 	body, err := json.Marshal(fields{"spec": spec})
 	if err != nil {
 		return err
@@ -147,9 +147,9 @@ func (s *Script) patch(ctx context.Context, o client.Object, spec fields) error 
 
 // editWeight overwrites the VirtualService weights from manifests/rollback/services.yaml, as a
 // client other than the controller would.
-func (s *Script) editWeight(ctx context.Context, weight int) error {
+func (s *Executor) editWeight(ctx context.Context, weight int) error {
 	const set = `{"op":"add","path":"/spec/http/1/route/%d/weight","value":%d}`
-	vs := istio("VirtualService", Name, nil)
+	vs := newIstioObject("VirtualService", RolloutName, nil)
 	vs.SetNamespace(s.Stage.Namespace)
 	return s.Stage.Client.Patch(ctx, vs, client.RawPatch(types.JSONPatchType, fmt.Appendf(nil, "["+set+","+set+"]", 0, 100-weight, 1, weight)))
 }
@@ -157,20 +157,20 @@ func (s *Script) editWeight(ctx context.Context, weight int) error {
 // unpin removes the pod template hash from the selector of the stable or active Service. That
 // change does not trigger a reconcile (service/service.go:169, v1.8.2), so unpin waits for the
 // controller's watch to catch up and then annotates the Rollout to trigger one.
-func (s *Script) unpin(ctx context.Context, ro *v1alpha1.Rollout) error {
+func (s *Executor) unpin(ctx context.Context, ro *v1alpha1.Rollout) error {
 	name := cmp.Or(s.names().active, s.names().stable)
-	if now := s.now(); pingIsStable(&now.rollout) {
+	if now := s.observe(); pingIsStable(&now.rollout) {
 		name = s.names().canary
 	}
 	err := s.patch(ctx, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: name}}, fields{"selector": fields{hashLabel: nil}})
-	if err := cmp.Or(err, s.Stage.Still(ctx, Rollouts, settled, restLimit)); err != nil {
+	if err := cmp.Or(err, s.Stage.WaitUnchanged(ctx, Rollouts, settlePeriod, idleLimit)); err != nil {
 		return err
 	}
 	return s.Stage.Client.Patch(ctx, ro, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"annotations":{"reckon.dev/woken":"%d"}}}`, s.Stage.Clock.Now().Unix())))
 }
 
 // endAnalyses applies patch to every AnalysisRun that has not completed.
-func (s *Script) endAnalyses(ctx context.Context, patch string) error {
+func (s *Executor) endAnalyses(ctx context.Context, patch string) error {
 	runs := &v1alpha1.AnalysisRunList{}
 	if err := s.Stage.Client.List(ctx, runs, client.InNamespace(s.Stage.Namespace)); err != nil {
 		return fmt.Errorf("listing the analyses: %w", err)

@@ -106,7 +106,7 @@ var cells = map[string][]string{
 
 // rejectedCells lists parameters that are invalid on v1.8.2. The golden files hold the error
 // messages.
-var refused = map[string][]string{
+var rejectedCells = map[string][]string{
 	"rollout": {
 		"script: [update, restart pods]", "script: [kill controller, update]", "script: [load 100, load 200]", "routing: subsets, script: [unpin stable]",
 		"script: [scale 0, stop controller, scale 5, load 150, restart controller]", "script: [restart pods, update at once]", "routing: none, script: [{set: {dynamicStableScale: true}}]",

@@ -12,30 +12,30 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 )
 
-func (p *Plan) chart(limits map[string]float64) judge.Chart {
-	out := judge.Chart{Window: p.Drilled(), Marks: []string{Events}}
+func (p *RolloutPlan) chart(limits map[string]float64) judge.Chart {
+	out := judge.Chart{Window: p.DrillWindow(), Marks: []string{SeriesEvents}}
 	panel := func(title, unit string, lines ...judge.Line) {
 		out.Panels = append(out.Panels, judge.Panel{Title: title, Unit: unit, Lines: lines})
 	}
 	switch {
-	case p.blueGreen():
-		panel("version that is selected", "", p.predicted(Active, "active"), judge.Line{Series: Preview, Label: "preview"})
-	case !p.Basic():
-		panel("canary weight", "%", p.predicted(Weight, "VirtualService"))
+	case p.isBlueGreen():
+		panel("version that is selected", "", p.predictedLine(SeriesActive, "active"), judge.Line{Series: SeriesPreview, Label: "preview"})
+	case !p.IsBasicCanary():
+		panel("canary weight", "%", p.predictedLine(SeriesWeight, "VirtualService"))
 		if p.Ramp == 0 { // otherwise no claim covers these series
-			panel("version that traffic leads to", "", judge.Line{Series: CanaryTo, Label: "canary"}, judge.Line{Series: StableTo, Label: "stable"})
+			panel("version that traffic leads to", "", judge.Line{Series: SeriesCanaryTarget, Label: "canary"}, judge.Line{Series: SeriesStableTarget, Label: "stable"})
 		}
 	}
 	for _, v := range p.Versions {
-		panel("ReplicaSet of "+v, "pods", p.predicted(Size(v), "wanted"), judge.Line{Series: Available(v), Label: "available"})
+		panel("ReplicaSet of "+v, "pods", p.predictedLine(SizeSeries(v), "wanted"), judge.Line{Series: AvailableSeries(v), Label: "available"})
 	}
-	panel("load per available pod", "x", judge.Line{Series: p.Guards.asked(limits)[0].Name, Label: "overload"})
+	panel("load per available pod", "x", judge.Line{Series: p.Guards.selected(limits)[0].Name, Label: "overload"})
 	return out
 }
 
-func (p *Plan) predicted(of, label string) judge.Line {
+func (p *RolloutPlan) predictedLine(of, label string) judge.Line {
 	out := judge.Line{Series: of, Label: label}
-	for _, n := range p.Sequence(p.modelled(of)) {
+	for _, n := range p.Sequence(p.modelValue(of)) {
 		out.Predicted = append(out.Predicted, float64(n))
 	}
 	return out
@@ -44,8 +44,8 @@ func (p *Plan) predicted(of, label string) judge.Line {
 // table formats the trace for display. It has one row for each move and for each reconcile that
 // changed something. It omits rows in which only one more of a version's missing pods became
 // available.
-func (p *Plan) table() judge.Table {
-	head, _ := p.routes(&p.Start)
+func (p *RolloutPlan) table() judge.Table {
+	head, _ := p.routingColumns(&p.Start)
 	t := judge.Table{
 		Title: fmt.Sprintf("what the model of %s does, pass by pass; pods are available of wanted", p.Rules.Group),
 		Head:  slices.Concat([]string{"after"}, p.Versions, head, []string{"decided by", "events"}),
@@ -65,7 +65,7 @@ func (p *Plan) table() judge.Table {
 		if r.Analysing != last.Analysing {
 			events = append(slices.Clip(events), map[bool]string{true: "an analysis begins", false: "the analysis is over"}[r.Analysing])
 		}
-		_, routes := p.routes(&r)
+		_, routes := p.routingColumns(&r)
 		if moved || len(events) > 0 || r.Err != last.Err || r.Abort != last.Abort || !maps.Equal(r.Size, last.Size) || !slices.Equal(routes, before) {
 			t.Rows = append(t.Rows, slices.Concat(cells, routes, []string{decidedBy(&r, r.Weight != last.Weight), strings.Join(events, "; ")}))
 		}
@@ -75,11 +75,11 @@ func (p *Plan) table() judge.Table {
 }
 
 // routingColumns returns the headers of the traffic routing columns and their values for row r.
-func (p *Plan) routes(r *rollouts.Row) (head, cells []string) {
+func (p *RolloutPlan) routingColumns(r *rollouts.Row) (head, cells []string) {
 	switch {
-	case p.blueGreen():
+	case p.isBlueGreen():
 		return []string{"active", "preview"}, []string{r.Active, r.Preview}
-	case p.Basic():
+	case p.IsBasicCanary():
 		return []string{"step"}, []string{strconv.Itoa(r.Index)}
 	}
 	to := p.targets(r)
@@ -89,15 +89,15 @@ func (p *Plan) routes(r *rollouts.Row) (head, cells []string) {
 // decidedBy returns the upstream source locations that explain what a reconcile did or withheld.
 func decidedBy(r *rollouts.Row, moved bool) string {
 	var by []string
-	if s := r.Basis.String(); s != "" && (moved || !withheld(r)) {
+	if s := r.Basis.String(); s != "" && (moved || !isWeightWithheld(r)) {
 		by = append(by, s)
 	}
-	switch held := r.HeldBasis.String(); {
+	switch held := r.BlockedBasis.String(); {
 	case r.Err != "":
 		by = append(by, "pass fails: "+cmp.Or(held, r.Err))
-	case withheld(r):
+	case isWeightWithheld(r):
 		by = append(by, "routing held: "+held)
-	case r.Held != "":
+	case r.BlockedBy != "":
 		by = append(by, "subsets held: "+held)
 	}
 	return strings.Join(by, "; ")

@@ -10,8 +10,8 @@ import (
 
 // Names of the series that are read from the Rollout's status only.
 const (
-	Noted = "noted-weight" // the canary weight in the status
-	Lacks = "canary-lacks" // 1 while some but not all canary pods are available
+	SeriesStatusWeight     = "noted-weight" // the canary weight in the status
+	SeriesCanaryIncomplete = "canary-lacks" // 1 while some but not all canary pods are available
 )
 
 // StatusExposureClaims claims, for each phase, the highest weight of a new version while only some
@@ -20,40 +20,40 @@ const (
 // Both values come from the Rollout's status. A reconcile computes the weight and the pod count
 // from one view of the cluster, so a pod that becomes ready in between cannot skew the result. A
 // claim is undecided if the controller never observed such a state.
-func (p *Plan) Short() ([]judge.Claim, []series.Definition) {
-	if p.blueGreen() || p.Basic() || p.Spec.DynamicStableScale {
+func (p *RolloutPlan) StatusExposureClaims() ([]judge.Claim, []series.Definition) {
+	if p.isBlueGreen() || p.IsBasicCanary() || p.Spec.DynamicStableScale {
 		return nil, nil
 	}
 	var claims []judge.Claim
-	legs := p.Legs()
-	for i, leg := range legs {
+	phases := p.Phases()
+	for i, phase := range phases {
 		weight, seen := 0, false
-		for _, r := range leg.Rows {
+		for _, r := range phase.Rows {
 			if n := r.Available[r.Current]; r.Stable != r.Current && !r.Abort && 0 < n && n < r.Replicas {
-				weight, seen = max(weight, r.Noted), true
+				weight, seen = max(weight, r.StatusWeight), true
 			}
 		}
 		if !seen {
 			continue
 		}
-		in := During(leg.Title)
-		if i == len(legs)-1 {
+		in := StepWindow(phase.Title)
+		if i == len(phases)-1 {
 			in.To = StepQuiet
 		}
-		claims = append(claims, p.Claim(nth("exposure", len(claims)+1), fmt.Sprintf("in the step %q, the greatest weight of the canary while some of its pods are missing", leg.Title),
-			judge.Extremum{Of: Noted, While: Is(Lacks, judge.Equal, 1), Want: float64(weight), Window: in}, rollouts.RuleBranchF1, rollouts.RuleBranchF2, rollouts.RuleWindowSkips))
+		claims = append(claims, p.NewClaim(numberedID("exposure", len(claims)+1), fmt.Sprintf("in the step %q, the greatest weight of the canary while some of its pods are missing", phase.Title),
+			judge.Extremum{Of: SeriesStatusWeight, While: NewCondition(SeriesCanaryIncomplete, judge.Equal, 1), Want: float64(weight), Window: in}, rollouts.RuleBranchF1, rollouts.RuleBranchF2, rollouts.RuleWindowSkips))
 	}
 	if claims == nil {
 		return nil, nil
 	}
 	return claims, []series.Definition{
-		StatusWeight(Noted),
-		OfRollout(Lacks, "1 while the status counts some of the canary's pods beside those of a full stable version, and not all", func(v *series.View) (series.Value, bool) {
+		DefineStatusWeight(SeriesStatusWeight),
+		DefineRolloutSeries(SeriesCanaryIncomplete, "1 while the status counts some of the canary's pods beside those of a full stable version, and not all", func(v *series.View) (series.Value, bool) {
 			if v.Spec.Replicas == nil {
 				return series.Value{}, false
 			}
 			canary := v.Status.AvailableReplicas - *v.Spec.Replicas
-			return Truth(v.Status.StableRS != v.Status.CurrentPodHash && 0 < canary && canary < *v.Spec.Replicas), true
+			return BoolValue(v.Status.StableRS != v.Status.CurrentPodHash && 0 < canary && canary < *v.Spec.Replicas), true
 		}),
 	}
 }

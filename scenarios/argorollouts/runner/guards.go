@@ -11,11 +11,11 @@ import (
 
 // IDs of the Rollout guards. Each guard has one unit and reads the series of the same name.
 const (
-	Overload       = "overload"
-	CanaryOverload = "canary-overload" // overload of v1 during a rollback to it
-	MissingPods    = "missing-pods"
-	MissingPercent = "missing-percent"
-	Nobody         = "to-nobody"
+	Overload          = "overload"
+	CanaryOverload    = "canary-overload" // overload of v1 during a rollback to it
+	MissingPods       = "missing-pods"
+	MissingPercent    = "missing-percent"
+	NoReadyPodTraffic = "to-nobody"
 	// Missing is an alias for MissingPods in some scenarios and for MissingPercent in others.
 	Missing = "missing"
 )
@@ -27,78 +27,78 @@ const (
 	OverloadLimit = 1.5
 	// NoReadyPodTrafficLimit and MissingLimit allow no traffic without a ready pod, and no missing
 	// pod.
-	NobodyLimit  = 0
-	MissingLimit = 0
+	NoReadyPodTrafficLimit = 0
+	MissingLimit           = 0
 	// missingPercentLimit equals the default maxUnavailable of 25 %.
-	percentLimit = 25
+	missingPercentLimit = 25
 )
 
 // guardMetric is the quantity that a guard measures, with its default limit and description.
-type gauge struct {
-	value              func(*load) float64
+type guardMetric struct {
+	value              func(*trafficLoad) float64
 	limit              float64
 	unit, doc, formula string
 }
 
-var gauges = map[string]gauge{
-	Overload:       {(*load).overload, OverloadLimit, "x", "load on each available pod of the busiest version, in units of its fair share", "(share of the traffic x replicas) / max(available, 1)"},
-	CanaryOverload: {(*load).ofCanary, OverloadLimit, "x", "load on each available canary pod, in units of its fair share", "(weight/100 x replicas) / max(available, 1)"},
-	MissingPods:    {(*load).missing, MissingLimit, "pods", "pods that the versions with traffic lack", "replicas - available pods of the versions with traffic"},
-	MissingPercent: {(*load).unavailable, percentLimit, "%", "pods that are wanted and available in no version", "100 x (replicas - available pods of all versions) / replicas"},
-	Nobody:         {(*load).nobody, NobodyLimit, "%", "traffic that leads to a version without an available pod", "percent of the traffic for versions with 0 available pods"},
+var guardMetrics = map[string]guardMetric{
+	Overload:          {(*trafficLoad).overload, OverloadLimit, "x", "load on each available pod of the busiest version, in units of its fair share", "(share of the traffic x replicas) / max(available, 1)"},
+	CanaryOverload:    {(*trafficLoad).canaryOverload, OverloadLimit, "x", "load on each available canary pod, in units of its fair share", "(weight/100 x replicas) / max(available, 1)"},
+	MissingPods:       {(*trafficLoad).missingPods, MissingLimit, "pods", "pods that the versions with traffic lack", "replicas - available pods of the versions with traffic"},
+	MissingPercent:    {(*trafficLoad).missingPercent, missingPercentLimit, "%", "pods that are wanted and available in no version", "100 x (replicas - available pods of all versions) / replicas"},
+	NoReadyPodTraffic: {(*trafficLoad).noReadyPodTraffic, NoReadyPodTrafficLimit, "%", "traffic that leads to a version without an available pod", "percent of the traffic for versions with 0 available pods"},
 }
 
-func (g gauge) sentence() string { return g.doc + ": " + g.formula }
+func (g guardMetric) description() string { return g.doc + ": " + g.formula }
 
 // GuardAlias maps the name that a scenario gives a guard to the ID of the metric it measures.
-type Guard struct{ Name, Is string }
+type GuardAlias struct{ Name, Metric string }
 
 // GuardSet lists the guards that a scenario evaluates by default. The first must be an overload
 // guard. A drill enables any other guard by setting a limit for it.
-type Guards []Guard
+type GuardSet []GuardAlias
 
-var usual = Guards{{Overload, Overload}, {Missing, MissingPods}, {Nobody, Nobody}}
+var defaultGuards = GuardSet{{Overload, Overload}, {Missing, MissingPods}, {NoReadyPodTraffic, NoReadyPodTraffic}}
 
 // Descriptions returns the description of every guard that a drill can set a limit for, by name.
-func (all Guards) Names() map[string]string {
+func (all GuardSet) Descriptions() map[string]string {
 	out := map[string]string{}
-	for _, g := range append(slices.Clone(usual), Guard{Is: MissingPercent}) {
-		out[g.Is] = gauges[g.Is].sentence()
+	for _, g := range append(slices.Clone(defaultGuards), GuardAlias{Metric: MissingPercent}) {
+		out[g.Metric] = guardMetrics[g.Metric].description()
 	}
 	for _, g := range all {
-		out[g.Name] = "here another name of " + g.Is
-		out[g.Is] = gauges[g.Is].sentence()
+		out[g.Name] = "here another name of " + g.Metric
+		out[g.Metric] = guardMetrics[g.Metric].description()
 	}
 	return out
 }
 
 // selected returns the default guards plus those named in limits. If limits names a default guard
 // by its metric ID, the guard takes that name.
-func (all Guards) asked(limits map[string]float64) Guards {
+func (all GuardSet) selected(limits map[string]float64) GuardSet {
 	out := slices.Clone(all)
 	for _, name := range slices.Sorted(maps.Keys(limits)) {
-		if _, is := gauges[name]; !is || slices.ContainsFunc(out, func(g Guard) bool { return g.Name == name }) {
+		if _, is := guardMetrics[name]; !is || slices.ContainsFunc(out, func(g GuardAlias) bool { return g.Name == name }) {
 			continue
 		}
-		if i := slices.IndexFunc(out, func(g Guard) bool { _, both := limits[g.Name]; return g.Is == name && !both }); i >= 0 {
+		if i := slices.IndexFunc(out, func(g GuardAlias) bool { _, both := limits[g.Name]; return g.Metric == name && !both }); i >= 0 {
 			out[i].Name = name
 		} else {
-			out = append(out, Guard{name, name})
+			out = append(out, GuardAlias{name, name})
 		}
 	}
 	return out
 }
 
 // PredictGuards returns the drill's guards, each with the worst value that the simulation reaches.
-func (p *Plan) Guarded(limits map[string]float64) (out []judge.Guard) {
-	var values []func(*load) float64
-	for _, g := range p.Guards.asked(limits) {
-		of := gauges[g.Is]
+func (p *RolloutPlan) PredictGuards(limits map[string]float64) (out []judge.Guard) {
+	var values []func(*trafficLoad) float64
+	for _, g := range p.Guards.selected(limits) {
+		of := guardMetrics[g.Metric]
 		values = append(values, of.value)
-		out = append(out, judge.Guard{ID: g.Name, Sentence: of.sentence(), Basis: []string{of.formula}, Series: g.Name,
-			Limit: judge.LimitOf(limits, g.Name, of.limit), Expected: new(0.0), Window: p.Drilled()})
+		out = append(out, judge.Guard{ID: g.Name, Sentence: of.description(), Basis: []string{of.formula}, Series: g.Name,
+			Limit: judge.LimitOf(limits, g.Name, of.limit), Expected: new(0.0), Window: p.DrillWindow()})
 	}
-	p.states(func(l *load, _ bool) {
+	p.forEachLoad(func(l *trafficLoad, _ bool) {
 		for i, value := range values {
 			*out[i].Expected = max(*out[i].Expected, value(l))
 		}
@@ -107,38 +107,38 @@ func (p *Plan) Guarded(limits map[string]float64) (out []judge.Guard) {
 }
 
 // guardSeries defines the series that the guards read.
-func (p *Plan) gauges(limits map[string]float64) (out []series.Definition) {
-	inputs := []string{Wanted}
+func (p *RolloutPlan) guardSeries(limits map[string]float64) (out []series.Definition) {
+	inputs := []string{SeriesReplicas}
 	for _, v := range p.Versions {
-		inputs = append(inputs, Available(v))
+		inputs = append(inputs, AvailableSeries(v))
 	}
 	n := len(inputs)
-	if p.blueGreen() {
-		inputs = append(inputs, Active)
-	} else if !p.Basic() {
-		inputs = append(inputs, StableTo, CanaryTo, Weight)
+	if p.isBlueGreen() {
+		inputs = append(inputs, SeriesActive)
+	} else if !p.IsBasicCanary() {
+		inputs = append(inputs, SeriesStableTarget, SeriesCanaryTarget, SeriesWeight)
 	}
-	for _, g := range p.Guards.asked(limits) {
-		of := gauges[g.Is]
+	for _, g := range p.Guards.selected(limits) {
+		of := guardMetrics[g.Metric]
 		value, from := func(in []float64) float64 {
 			var to [3]float64
 			copy(to[:], in[n:])
-			l := load{replicas: in[0], available: in[1:n], share: make([]float64, n-1)}
+			l := trafficLoad{replicas: in[0], available: in[1:n], share: make([]float64, n-1)}
 			l.route(&p.Spec, int(to[0])-1, int(to[1])-1, int(to[0])-1, int(to[2]))
 			return of.value(&l)
 		}, inputs
-		switch g.Is {
-		case Nobody:
+		switch g.Metric {
+		case NoReadyPodTraffic:
 			from = slices.Clone(inputs)
 			for i, v := range p.Versions {
-				from[1+i] = serving(v)
+				from[1+i] = servingSeries(v)
 			}
 		case CanaryOverload:
 			value, from = func(in []float64) float64 {
-				return of.value(&load{replicas: float64(p.Spec.Replicas), weight: in[0], available: in[1:]})
-			}, []string{Weight, Available(V1)}
+				return of.value(&trafficLoad{replicas: float64(p.Spec.Replicas), weight: in[0], available: in[1:]})
+			}, []string{SeriesWeight, AvailableSeries(V1)}
 		}
-		out = append(out, Derived(g.Name, of.unit, of.doc, value, from...))
+		out = append(out, DefineDerivedSeries(g.Name, of.unit, of.doc, value, from...))
 	}
 	return out
 }
@@ -149,21 +149,21 @@ func (p *Plan) gauges(limits map[string]float64) (out []series.Definition) {
 //
 // sure is false if a state may not occur on a real cluster: pods that one reconcile scales down may
 // outlive the routing update of a reconcile that follows immediately.
-func (p *Plan) states(yield func(l *load, sure bool)) {
-	l, sure := &load{share: make([]float64, len(p.Versions)), available: make([]float64, len(p.Versions))}, true
+func (p *RolloutPlan) forEachLoad(yield func(l *trafficLoad, sure bool)) {
+	l, sure := &trafficLoad{share: make([]float64, len(p.Versions)), available: make([]float64, len(p.Versions))}, true
 	show := func(r *rollouts.Row) {
 		for i, v := range p.Versions {
 			l.replicas, l.share[i], l.available[i] = float64(r.Replicas), 0, float64(r.Available[v])
 		}
 		to := p.targets(r)
-		l.route(&p.Spec, p.number(r.Active)-1, p.number(to.Canary)-1, p.number(to.Stable)-1, r.Weight)
+		l.route(&p.Spec, p.versionNumber(r.Active)-1, p.versionNumber(to.Canary)-1, p.versionNumber(to.Stable)-1, r.Weight)
 		yield(l, sure)
 	}
 	mid := p.Start
 	show(&mid)
 	for i := range p.Rows {
 		r := &p.Rows[i]
-		mid.Available = p.beforeSizing(&mid, r)
+		mid.Available = p.availableBeforeScaling(&mid, r)
 		show(&mid) // pod availability changes before the controller reacts
 		mid.Active, mid.CanaryService, mid.StableService = r.Active, r.CanaryService, r.StableService
 		if r.WeightFirst {
@@ -179,7 +179,7 @@ func (p *Plan) states(yield func(l *load, sure bool)) {
 }
 
 // availableBeforeScaling returns the available pods of row r before its reconcile scaled any down.
-func (p *Plan) beforeSizing(last, r *rollouts.Row) map[string]int {
+func (p *RolloutPlan) availableBeforeScaling(last, r *rollouts.Row) map[string]int {
 	out := r.Available
 	for _, v := range p.Versions {
 		if n := last.Available[v]; r.Size[v] < last.Size[v] && out[v] != n {

@@ -11,33 +11,33 @@ import (
 )
 
 // MoveList is a fixed sequence of moves that does not depend on how the controller reacts.
-type List = []rollouts.Move
+type MoveList = []rollouts.RolloutMove
 
 // DeployInitialVersion returns a simulator in which v1 is deployed and fully ready. The simulator
 // is still in the set-up phase.
-func First(m *rollouts.Machine) *rollouts.Player {
-	p := rollouts.NewPlayer(m)
-	p.Leg(StepSetUp, rollouts.Deploy(V1), rollouts.Ready(V1, m.Spec().Replicas), rollouts.Elapse(rollouts.Apart))
+func DeployInitialVersion(m *rollouts.Machine) *rollouts.Simulator {
+	p := rollouts.NewSimulator(m)
+	p.StartPhase(StepSetUp, rollouts.Deploy(V1), rollouts.Ready(V1, m.Spec().Replicas), rollouts.Elapse(rollouts.CreationGapSeconds))
 	return p
 }
 
 // PlanFromMoves returns a plan that deploys v1, applies the setUp moves, and then runs each drill
 // move as a phase of its own.
-func Listed(on Setting, spec rollouts.Spec, quiet scenario.Duration, setUp List, drill ...List) *Plan {
-	p := First(rollouts.NewMachine(on.Rules, spec))
-	p.Leg(StepSetUp, setUp...)
-	p.Begin()
+func PlanFromMoves(on Environment, spec rollouts.Spec, quiet scenario.Duration, setUp MoveList, drill ...MoveList) *RolloutPlan {
+	p := DeployInitialVersion(rollouts.NewMachine(on.Rules, spec))
+	p.StartPhase(StepSetUp, setUp...)
+	p.EndSetUp()
 	for i, mv := range slices.Concat(drill...) {
-		p.Leg(fmt.Sprintf("%d: %s", i+1, mv), mv)
+		p.StartPhase(fmt.Sprintf("%d: %s", i+1, mv), mv)
 	}
-	out := NewPlan(p.Play(), quiet)
-	out.Refused = out.Rests(on.Version)
+	out := NewPlan(p.Result(), quiet)
+	out.ValidationErr = out.CheckSettles(on.Version)
 	return out
 }
 
 // ReadyOneByOne returns moves that raise a version's ready pod count from from+1 to to, one pod at
 // a time.
-func OneByOne(version string, from, to int) (out List) {
+func ReadyOneByOne(version string, from, to int) (out MoveList) {
 	for n := from + 1; n <= to; n++ {
 		out = append(out, rollouts.Ready(version, n))
 	}
@@ -45,7 +45,7 @@ func OneByOne(version string, from, to int) (out List) {
 }
 
 // CanaryParams holds the parameters shared by canary scenarios that use a fixed MoveList.
-type Canary struct {
+type CanaryParams struct {
 	rolloutspec.Manifest
 	Replicas             int               `json:"replicas" min:"1" max:"50" doc:"replicas of the Rollout"`
 	MinPodsPerReplicaSet int               `json:"minPodsPerReplicaSet" min:"0" max:"50" unset:"0" doc:"least pods of a ReplicaSet that has any; 0 leaves it unset"`
@@ -56,15 +56,15 @@ type Canary struct {
 }
 
 // DefaultCanaryParams returns a Rollout with ten pods that pauses at 50 % of the traffic.
-func DefaultCanary() Canary {
-	return Canary{
+func DefaultCanaryParams() CanaryParams {
+	return CanaryParams{
 		Replicas: 10, Routing: string(rollouts.RoutingServices), ScaleDownDelay: 2,
-		Steps: rolloutspec.Steps{rolloutspec.SetWeight(50), rolloutspec.Forever(), rolloutspec.SetWeight(100)},
+		Steps: rolloutspec.Steps{rolloutspec.SetWeight(50), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(100)},
 	}
 }
 
 // Spec returns the Rollout spec for the model.
-func (c Canary) Spec() rollouts.Spec {
+func (c CanaryParams) Spec() rollouts.Spec {
 	return rollouts.Spec{
 		Replicas: c.Replicas, MinPods: c.MinPodsPerReplicaSet, Steps: c.Steps.Model(), Routing: rollouts.Routing(c.Routing),
 		ScaleDownDelaySeconds: c.ScaleDownDelay, DynamicStableScale: c.DynamicStableScale,
@@ -73,21 +73,21 @@ func (c Canary) Spec() rollouts.Spec {
 
 // Adapt replaces the timed pauses of a user's manifest with indefinite ones, which the script
 // promotes.
-func (c *Canary) Adapt(given func(param string) bool) (notes []string) {
+func (c *CanaryParams) Adapt(given func(param string) bool) (notes []string) {
 	if !given("steps") {
-		c.Steps, notes = c.Steps.Endless()
+		c.Steps, notes = c.Steps.WithIndefinitePauses()
 	}
 	return notes
 }
 
 // Remarks returns notes on the steps and on the user's manifest.
-func (c *Canary) Remarks() []string { return append(c.Steps.Notes(), c.Manifest.Remarks()...) }
+func (c *CanaryParams) Remarks() []string { return append(c.Steps.Notes(), c.Manifest.Remarks()...) }
 
 // Check rejects parameters that the controller would reject, and steps whose end the script cannot
 // control.
-func (c Canary) Check(on Setting) error {
+func (c CanaryParams) Check(on Environment) error {
 	if c.DynamicStableScale && c.MinPodsPerReplicaSet > 0 {
-		return scenario.Refuse("minPodsPerReplicaSet", "does not go with dynamicStableScale here: the order in which both ReplicaSets are sized would decide")
+		return scenario.NewFieldError("minPodsPerReplicaSet", "does not go with dynamicStableScale here: the order in which both ReplicaSets are sized would decide")
 	}
 	return cmp.Or(on.CheckMinPods(c.MinPodsPerReplicaSet, c.Replicas), CheckSteps("steps", c.Steps))
 }
@@ -99,32 +99,32 @@ func CheckSteps(field string, steps rolloutspec.Steps) error {
 		return err
 	}
 	if len(steps) < 2 || steps[0].SetWeight == nil || *steps[0].SetWeight == 0 || steps[1].Pause == nil {
-		return scenario.Refuse(field, "%s: expected a weight above 0 and a pause first, such as [50, pause forever, 100]", steps)
+		return scenario.NewFieldError(field, "%s: expected a weight above 0 and a pause first, such as [50, pause forever, 100]", steps)
 	}
 	for _, step := range steps {
 		if step.SetCanaryScale != nil || step.Pause != nil && step.Pause.Duration != nil {
-			return scenario.Refuse(field, "%s: expected weights and pauses without an end only", steps)
+			return scenario.NewFieldError(field, "%s: expected weights and pauses without an end only", steps)
 		}
 	}
 	return nil
 }
 
 // FirstStepPods returns the number of canary pods at the first weight of steps.
-func (c Canary) First(steps rolloutspec.Steps) int {
-	n := rollouts.ShareOf(c.Replicas, *steps[0].SetWeight, 100)
+func (c CanaryParams) FirstStepPods(steps rolloutspec.Steps) int {
+	n := rollouts.ReplicasForWeight(c.Replicas, *steps[0].SetWeight, 100)
 	return min(max(n, c.MinPodsPerReplicaSet), c.Replicas)
 }
 
 // MovesToFirstPause returns moves that deploy version and make the pods of its first step ready one
 // by one. Pods created later become ready immediately.
-func (c Canary) ToPause(version string) List {
-	out := append(List{rollouts.Deploy(version)}, OneByOne(version, 0, c.First(c.Steps))...)
+func (c CanaryParams) MovesToFirstPause(version string) MoveList {
+	out := append(MoveList{rollouts.Deploy(version)}, ReadyOneByOne(version, 0, c.FirstStepPods(c.Steps))...)
 	return append(out, rollouts.Ready(version, c.Replicas))
 }
 
 // PromoteEachPause returns one promote move for each pause in steps.
-func Promotions(steps rolloutspec.Steps) List {
-	var out List
+func PromoteEachPause(steps rolloutspec.Steps) MoveList {
+	var out MoveList
 	for _, step := range steps {
 		if step.Pause != nil {
 			out = append(out, rollouts.Do(rollouts.ActPromote))
@@ -135,4 +135,4 @@ func Promotions(steps rolloutspec.Steps) List {
 
 // WaitForScaleDown returns a move that waits out scaleDownDelaySeconds, after which the old
 // ReplicaSet has no pods.
-func (c Canary) Gone() List { return List{rollouts.Elapse(c.ScaleDownDelay)} }
+func (c CanaryParams) WaitForScaleDown() MoveList { return MoveList{rollouts.Elapse(c.ScaleDownDelay)} }

@@ -7,7 +7,7 @@ import (
 )
 
 // trafficLoad holds each version's percentage of the traffic and its number of available pods.
-type load struct {
+type trafficLoad struct {
 	replicas, weight float64
 	share, available []float64
 }
@@ -15,8 +15,8 @@ type load struct {
 // assign sends percent of the traffic to the version at the given index. A negative index spreads
 // it evenly over all available pods, as a selector without a hash does. If there is no available
 // pod, it goes to the first version and counts as lost.
-func (l *load) give(version, percent int) {
-	total := l.total()
+func (l *trafficLoad) assign(version, percent int) {
+	total := l.totalAvailable()
 	for i, n := range l.available {
 		switch {
 		case version < 0 && total > 0:
@@ -27,18 +27,22 @@ func (l *load) give(version, percent int) {
 	}
 }
 
-func (l *load) total() (pods float64) {
+func (l *trafficLoad) totalAvailable() (pods float64) {
 	for _, n := range l.available {
 		pods += n
 	}
 	return pods
 }
 
-func (l *load) ofCanary() float64 { return l.weight / 100 * l.replicas / max(l.available[0], 1) }
+func (l *trafficLoad) canaryOverload() float64 {
+	return l.weight / 100 * l.replicas / max(l.available[0], 1)
+}
 
-func (l *load) unavailable() float64 { return max(0, l.replicas-l.total()) / max(l.replicas, 1) * 100 }
+func (l *trafficLoad) missingPercent() float64 {
+	return max(0, l.replicas-l.totalAvailable()) / max(l.replicas, 1) * 100
+}
 
-func (l *load) overload() float64 {
+func (l *trafficLoad) overload() float64 {
 	worst := 0.0
 	for i, share := range l.share {
 		worst = max(worst, share/100*l.replicas/max(l.available[i], 1))
@@ -46,7 +50,7 @@ func (l *load) overload() float64 {
 	return worst
 }
 
-func (l *load) missing() float64 {
+func (l *trafficLoad) missingPods() float64 {
 	serving := 0.0
 	for i, share := range l.share {
 		if share > 0 {
@@ -56,7 +60,7 @@ func (l *load) missing() float64 {
 	return max(0, l.replicas-serving)
 }
 
-func (l *load) nobody() float64 {
+func (l *trafficLoad) noReadyPodTraffic() float64 {
 	lost := 0.0
 	for i, share := range l.share {
 		if l.available[i] == 0 && l.replicas > 0 {
@@ -68,41 +72,41 @@ func (l *load) nobody() float64 {
 
 // route splits the traffic between the versions. active, canary and stable are indices into
 // l.share, or -1 for no version.
-func (l *load) route(spec *rollouts.Spec, active, canary, stable, weight int) {
+func (l *trafficLoad) route(spec *rollouts.Spec, active, canary, stable, weight int) {
 	l.weight = float64(weight)
 	switch {
 	case spec.BlueGreen != nil:
-		l.give(active, 100)
+		l.assign(active, 100)
 	case spec.Routing == rollouts.RoutingNone:
-		l.give(-1, 100)
+		l.assign(-1, 100)
 	default:
-		l.give(stable, 100-weight)
-		l.give(canary, weight)
+		l.assign(stable, 100-weight)
+		l.assign(canary, weight)
 	}
 }
 
 // GuardMeter computes guard values from model states.
-type Meter struct {
+type GuardMeter struct {
 	Spec rollouts.Spec
-	load load
+	load trafficLoad
 }
 
 // TrafficShares returns each ReplicaSet's percentage of the traffic in the last measured state.
-func (m *Meter) Shares() []float64 { return m.load.share }
+func (m *GuardMeter) TrafficShares() []float64 { return m.load.share }
 
 // GuardValues holds the values of the three default guards.
-type Values struct{ Overload, Missing, Nobody float64 }
+type GuardValues struct{ Overload, Missing, NoReadyPodTraffic float64 }
 
 // All yields each guard's ID and value.
-func (v Values) All() iter.Seq2[string, float64] {
+func (v GuardValues) All() iter.Seq2[string, float64] {
 	return func(yield func(string, float64) bool) {
-		_ = yield(Overload, v.Overload) && yield(Missing, v.Missing) && yield(Nobody, v.Nobody)
+		_ = yield(Overload, v.Overload) && yield(Missing, v.Missing) && yield(NoReadyPodTraffic, v.NoReadyPodTraffic)
 	}
 }
 
 // Measure returns the guard values in state w. replicas is the number of pods that the traffic
 // needs, and available returns the number of available pods of a ReplicaSet.
-func (m *Meter) Read(w *rollouts.World, replicas int, available func(*rollouts.ReplicaSet) int) Values {
+func (m *GuardMeter) Measure(w *rollouts.World, replicas int, available func(*rollouts.ReplicaSet) int) GuardValues {
 	l := &m.load
 	l.replicas, l.share, l.available = float64(replicas), l.share[:0], l.available[:0]
 	at := func(version string) int {
@@ -121,5 +125,5 @@ func (m *Meter) Read(w *rollouts.World, replicas int, available func(*rollouts.R
 		canary, stable = w.Subsets.Canary, w.Subsets.Stable
 	}
 	l.route(&m.Spec, at(w.ActiveService.Selector), at(canary), at(stable), w.Weight)
-	return Values{l.overload(), l.missing(), l.nobody()}
+	return GuardValues{l.overload(), l.missingPods(), l.noReadyPodTraffic()}
 }

@@ -18,10 +18,10 @@ import (
 
 // Names of the drill's objects, as declared in manifests/.
 const (
-	Name          = "drill" // also the name of its VirtualService and DestinationRule
+	RolloutName   = "drill" // also the name of its VirtualService and DestinationRule
 	StableService = "drill-stable"
 	CanaryService = "drill-canary"
-	Route         = "primary"
+	RouteName     = "primary"
 	StableSubset  = "stable"
 	CanarySubset  = "canary"
 	HeaderRoute   = "header" // the route managed by setHeaderRoute
@@ -32,7 +32,7 @@ const (
 const RevisionAnnotation = "rollout.argoproj.io/revision"
 
 // create creates the Rollout at v1 and the objects that it references.
-func (p *Plan) create(ctx context.Context, st *driver.Stage) error {
+func (p *RolloutPlan) create(ctx context.Context, st *driver.Driver) error {
 	create := func(ctx context.Context, o k8s.Object) error {
 		o.SetNamespace(st.Namespace)
 		if err := st.Client.Create(ctx, o); err != nil {
@@ -40,20 +40,20 @@ func (p *Plan) create(ctx context.Context, st *driver.Stage) error {
 		}
 		return nil
 	}
-	for _, path := range p.manifests() {
+	for _, path := range p.manifestPaths() {
 		if err := decoder.DecodeEachFile(ctx, manifests.Files, path, create); err != nil {
 			return err
 		}
 	}
 	ro := &v1alpha1.Rollout{}
 	var others []k8s.Object
-	if p.Own != nil {
-		ro, others = p.own()
-	} else if err := p.drilled(ro); err != nil {
+	if p.UserRollout != nil {
+		ro, others = p.userObjects()
+	} else if err := p.buildDefaultRollout(ro); err != nil {
 		return err
 	}
-	specify(&ro.Spec, p.Spec)
-	st.Furnish(&ro.Spec.Template, p.App)
+	applySpec(&ro.Spec, p.Spec)
+	st.ConfigureRealPods(&ro.Spec.Template, p.App)
 	for _, o := range append(others, ro) {
 		if err := create(ctx, o); err != nil {
 			return err
@@ -63,14 +63,14 @@ func (p *Plan) create(ctx context.Context, st *driver.Stage) error {
 }
 
 // manifestPaths returns the manifests to apply before creating the Rollout.
-func (p *Plan) manifests() (out []string) {
-	if slices.ContainsFunc(p.Spec.Steps, func(s rollouts.Step) bool { return s.Analysis }) || p.blueGreen() && p.Spec.BlueGreen.Analysis {
+func (p *RolloutPlan) manifestPaths() (out []string) {
+	if slices.ContainsFunc(p.Spec.Steps, func(s rollouts.CanaryStep) bool { return s.Analysis }) || p.isBlueGreen() && p.Spec.BlueGreen.Analysis {
 		out = append(out, "upgrade/analysis.yaml")
 	}
 	switch {
-	case p.Own != nil, p.Basic():
+	case p.UserRollout != nil, p.IsBasicCanary():
 		return out
-	case p.blueGreen():
+	case p.isBlueGreen():
 		return append(out, "bluegreen/services.yaml")
 	case p.Spec.RoutesOmitted:
 		return append(out, "routing/one-route.yaml")
@@ -82,20 +82,20 @@ func (p *Plan) manifests() (out []string) {
 
 // buildDefaultRollout fills ro with the built-in Rollout, including the fields that a user's
 // manifest would otherwise provide.
-func (p *Plan) drilled(ro *v1alpha1.Rollout) error {
+func (p *RolloutPlan) buildDefaultRollout(ro *v1alpha1.Rollout) error {
 	if err := decoder.DecodeFile(manifests.Files, "rollback/workload.yaml", ro); err != nil {
 		return fmt.Errorf("reading the Rollout's manifest: %w", err)
 	}
 	ro.Spec.Template.Labels[driver.VersionLabel] = V1
 	ro.Spec.Strategy, ro.Spec.ProgressDeadlineAbort = p.strategy(), p.Spec.ProgressDeadlineAbort
-	ro.Spec.ProgressDeadlineSeconds = cmp.Or(positive(p.Spec.ProgressDeadlineSeconds), ro.Spec.ProgressDeadlineSeconds)
+	ro.Spec.ProgressDeadlineSeconds = cmp.Or(nilIfZero(p.Spec.ProgressDeadlineSeconds), ro.Spec.ProgressDeadlineSeconds)
 	return nil
 }
 
 // strategy returns the Rollout's strategy before applySpec adds the parameters.
-func (p *Plan) strategy() v1alpha1.RolloutStrategy {
-	if p.Own != nil {
-		return p.Own.Object().Spec.Strategy
+func (p *RolloutPlan) strategy() v1alpha1.RolloutStrategy {
+	if p.UserRollout != nil {
+		return p.UserRollout.Object().Spec.Strategy
 	}
 	if b := p.Spec.BlueGreen; b != nil {
 		return v1alpha1.RolloutStrategy{BlueGreen: &v1alpha1.BlueGreenStrategy{
@@ -103,22 +103,22 @@ func (p *Plan) strategy() v1alpha1.RolloutStrategy {
 			AutoPromotionEnabled: new(!b.Approval), AutoPromotionSeconds: int32(b.AutoPromotionSeconds),
 		}}
 	}
-	c := &v1alpha1.CanaryStrategy{MaxSurge: whole(p.Spec.MaxSurge), MaxUnavailable: whole(p.Spec.MaxUnavailable)}
+	c := &v1alpha1.CanaryStrategy{MaxSurge: intOrStringOf(p.Spec.MaxSurge), MaxUnavailable: intOrStringOf(p.Spec.MaxUnavailable)}
 	if t := p.Spec.Threshold; t != nil {
 		c.ReplicaProgressThreshold = &v1alpha1.ReplicaProgressThreshold{Type: v1alpha1.ProgressTypePods, Value: int32(t.Value)}
 		if t.Type == rollouts.ThresholdPercent {
 			c.ReplicaProgressThreshold.Type = v1alpha1.ProgressTypePercentage
 		}
 	}
-	if !p.Basic() {
-		p.istio(c)
+	if !p.IsBasicCanary() {
+		p.addIstioRouting(c)
 	}
 	return v1alpha1.RolloutStrategy{Canary: c}
 }
 
 // addIstioRouting configures c to route through one or two VirtualServices.
-func (p *Plan) istio(c *v1alpha1.CanaryStrategy) {
-	first := v1alpha1.IstioVirtualService{Name: Name, Routes: []string{Route}}
+func (p *RolloutPlan) addIstioRouting(c *v1alpha1.CanaryStrategy) {
+	first := v1alpha1.IstioVirtualService{Name: RolloutName, Routes: []string{RouteName}}
 	if p.Spec.RoutesOmitted {
 		first.Routes = nil
 	}
@@ -126,28 +126,28 @@ func (p *Plan) istio(c *v1alpha1.CanaryStrategy) {
 	if p.Spec.SecondService {
 		istio = &v1alpha1.IstioTrafficRouting{VirtualServices: []v1alpha1.IstioVirtualService{first, {Name: "drill-second", Routes: first.Routes}}}
 	}
-	if p.BySubsets() {
-		istio.DestinationRule = &v1alpha1.IstioDestinationRule{Name: Name, CanarySubsetName: CanarySubset, StableSubsetName: StableSubset}
+	if p.RoutesBySubsets() {
+		istio.DestinationRule = &v1alpha1.IstioDestinationRule{Name: RolloutName, CanarySubsetName: CanarySubset, StableSubsetName: StableSubset}
 	} else {
 		c.CanaryService, c.StableService = CanaryService, StableService
 	}
 	c.TrafficRouting = &v1alpha1.RolloutTrafficRouting{Istio: istio}
-	if p.header() {
+	if p.usesHeaderRoute() {
 		c.TrafficRouting.ManagedRoutes = []v1alpha1.MangedRoutes{{Name: HeaderRoute}}
 	}
 }
 
 // applySpec writes the scenario parameters into out, overriding values from the manifest.
-func specify(out *v1alpha1.RolloutSpec, spec rollouts.Spec) {
+func applySpec(out *v1alpha1.RolloutSpec, spec rollouts.Spec) {
 	out.Replicas, out.RollbackWindow = int32Of(&spec.Replicas), nil
 	if spec.WindowRevisions > 0 {
 		out.RollbackWindow = &v1alpha1.RollbackWindowSpec{Revisions: int32(spec.WindowRevisions)}
 	}
-	delay, abort := positive(spec.ScaleDownDelaySeconds), int32Of(spec.AbortScaleDownDelaySeconds)
+	delay, abort := nilIfZero(spec.ScaleDownDelaySeconds), int32Of(spec.AbortScaleDownDelaySeconds)
 	if b := out.Strategy.BlueGreen; b != nil {
 		b.ScaleDownDelaySeconds, b.AbortScaleDownDelaySeconds = delay, abort
 		if spec.BlueGreen.Analysis {
-			b.PrePromotionAnalysis = analysis()
+			b.PrePromotionAnalysis = scriptedAnalysis()
 		}
 		return
 	}
@@ -155,12 +155,12 @@ func specify(out *v1alpha1.RolloutSpec, spec rollouts.Spec) {
 	if c.TrafficRouting == nil || spec.DynamicStableScale { // the controller's validation rejects a delay in these cases
 		delay = nil
 	}
-	c.Steps, c.DynamicStableScale, c.MinPodsPerReplicaSet = StepsOf(spec.Steps), spec.DynamicStableScale, positive(spec.MinPods)
+	c.Steps, c.DynamicStableScale, c.MinPodsPerReplicaSet = ToCanarySteps(spec.Steps), spec.DynamicStableScale, nilIfZero(spec.MinPods)
 	c.ScaleDownDelaySeconds, c.AbortScaleDownDelaySeconds = delay, abort
 }
 
 // ToCanarySteps converts model steps to Argo Rollouts API steps. It never returns nil.
-func StepsOf(steps []rollouts.Step) []v1alpha1.CanaryStep {
+func ToCanarySteps(steps []rollouts.CanaryStep) []v1alpha1.CanaryStep {
 	out := make([]v1alpha1.CanaryStep, len(steps))
 	for i, step := range steps {
 		switch c := step.SetCanaryScale; {
@@ -169,11 +169,11 @@ func StepsOf(steps []rollouts.Step) []v1alpha1.CanaryStep {
 		case step.Pause != nil && step.Pause.Indefinite:
 			out[i].Pause = &v1alpha1.RolloutPause{}
 		case step.Pause != nil:
-			out[i].Pause = &v1alpha1.RolloutPause{Duration: whole(&step.Pause.Seconds)}
+			out[i].Pause = &v1alpha1.RolloutPause{Duration: intOrStringOf(&step.Pause.Seconds)}
 		case c != nil:
 			out[i].SetCanaryScale = &v1alpha1.SetCanaryScale{Replicas: int32Of(c.Replicas), Weight: int32Of(c.Weight), MatchTrafficWeight: c.MatchTrafficWeight}
 		case step.Analysis:
-			out[i].Analysis = analysis()
+			out[i].Analysis = scriptedAnalysis()
 		case step.Header == rollouts.HeaderSet:
 			out[i].SetHeaderRoute = &v1alpha1.SetHeaderRoute{Name: HeaderRoute, Match: []v1alpha1.HeaderRoutingMatch{{HeaderName: "x-canary", HeaderValue: &v1alpha1.StringMatch{Exact: "yes"}}}}
 		default:
@@ -185,8 +185,8 @@ func StepsOf(steps []rollouts.Step) []v1alpha1.CanaryStep {
 
 // scriptedAnalysis references the template in manifests/upgrade/analysis.yaml, which runs until the
 // script ends it.
-func analysis() *v1alpha1.RolloutAnalysis {
-	return &v1alpha1.RolloutAnalysis{Templates: []v1alpha1.AnalysisTemplateRef{{TemplateName: Name}}}
+func scriptedAnalysis() *v1alpha1.RolloutAnalysis {
+	return &v1alpha1.RolloutAnalysis{Templates: []v1alpha1.AnalysisTemplateRef{{TemplateName: RolloutName}}}
 }
 
 func int32Of(n *int) *int32 {
@@ -197,14 +197,14 @@ func int32Of(n *int) *int32 {
 }
 
 // nilIfZero converts n to an optional API field, where 0 means unset.
-func positive(n int) *int32 {
+func nilIfZero(n int) *int32 {
 	if n == 0 {
 		return nil
 	}
 	return int32Of(&n)
 }
 
-func whole(n *int) *intstr.IntOrString {
+func intOrStringOf(n *int) *intstr.IntOrString {
 	if n == nil {
 		return nil
 	}

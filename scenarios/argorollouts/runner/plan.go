@@ -20,37 +20,37 @@ import (
 
 // RolloutPlan is a scenario simulated with specific parameters on one Argo Rollouts release. It is
 // the source of both the prediction and the moves to apply to a cluster.
-type Plan struct {
-	rollouts.Play
+type RolloutPlan struct {
+	rollouts.Simulation
 	// Versions lists the workload versions in the order of their first deployment.
 	Versions []string
 	// Quiet is how long nothing may change after the last move.
 	Quiet time.Duration
-	// Ramp is the interval between pods becoming ready in a simulation made with rollouts.Ramped.
+	// Ramp is the interval between pods becoming ready in a simulation made with rollouts.NewDeployedSimulator.
 	// It is 0 otherwise.
 	Ramp time.Duration
 	// AddClaims adds claims and the series they need to the prediction. If it is nil, the
 	// prediction uses TraceClaims.
-	Ask func(*judge.Prediction)
+	AddClaims func(*judge.Prediction)
 	// Guards lists the guards that are evaluated by default.
-	Guards Guards
+	Guards GuardSet
 	Notes  []string
 	// NoOpMoves counts the script's moves that have nothing to act on.
-	InVain int
+	NoOpMoves int
 	// ValidationErr is set if the simulation shows that the parameters cannot be run.
-	Refused error
+	ValidationErr error
 
 	// App configures the application on clusters with real pods.
-	App driver.App
+	App driver.AppConfig
 	// UserRollout, if set, replaces the built-in Rollout.
-	Own *rolloutspec.Subject
+	UserRollout *rolloutspec.UserRollout
 	// Hashes maps each version to its pod template hash. It is set for a Rollout that already
 	// existed on a cluster, whose pods have no Reckon version label.
 	Hashes map[string]string
 	// OnlyRoute is the name of the VirtualService's route if the Rollout lists no routes.
 	OnlyRoute string
 
-	named *names
+	cachedNames *objectNames
 }
 
 // V1, V2 and V3 are versions of the workload.
@@ -62,15 +62,15 @@ const (
 
 // Names of the script steps that run in addition to the simulated phases.
 const (
-	StepSetUp = "set-up"
-	StepRest  = "come to rest"
-	StepQuiet = "quiet"
+	StepSetUp  = "set-up"
+	StepSettle = "come to rest"
+	StepQuiet  = "quiet"
 )
 
 // NewPlan returns the plan of a simulated script.
-func NewPlan(play rollouts.Play, quiet scenario.Duration) *Plan {
-	p := &Plan{Play: play, Quiet: quiet.Std(), Guards: usual}
-	for stop := range p.all {
+func NewPlan(simulation rollouts.Simulation, quiet scenario.Duration) *RolloutPlan {
+	p := &RolloutPlan{Simulation: simulation, Quiet: quiet.Std(), Guards: defaultGuards}
+	for stop := range p.allStops {
 		if stop.Move.Act == rollouts.ActDeploy && !slices.Contains(p.Versions, stop.Move.Version) {
 			p.Versions = append(p.Versions, stop.Move.Version)
 		}
@@ -79,8 +79,8 @@ func NewPlan(play rollouts.Play, quiet scenario.Duration) *Plan {
 }
 
 // allStops yields the simulated state after each move of the set-up and of the drill.
-func (p *Plan) all(yield func(*rollouts.Stop) bool) {
-	for _, stops := range [][]rollouts.Stop{p.SetUp, p.Stops} {
+func (p *RolloutPlan) allStops(yield func(*rollouts.MoveResult) bool) {
+	for _, stops := range [][]rollouts.MoveResult{p.SetUp, p.Stops} {
 		for i := range stops {
 			if !yield(&stops[i]) {
 				return
@@ -90,49 +90,51 @@ func (p *Plan) all(yield func(*rollouts.Stop) bool) {
 }
 
 // DrillWindow returns the part of the run that claims cover: everything after the set-up.
-func (p *Plan) Drilled() series.Window {
+func (p *RolloutPlan) DrillWindow() series.Window {
 	if len(p.Stops) == 0 {
-		return During(StepQuiet)
+		return StepWindow(StepQuiet)
 	}
 	return series.Window{From: p.Stops[0].Title, To: StepQuiet}
 }
 
 // StepWindow returns the time window of a single script step.
-func During(step string) series.Window { return series.Window{From: step, To: step} }
+func StepWindow(step string) series.Window { return series.Window{From: step, To: step} }
 
 // versionNumber returns the number that represents version in a series: 1 for v1, and 0 for an
 // empty or unknown version.
-func (p *Plan) number(version string) int { return slices.Index(p.Versions, version) + 1 }
+func (p *RolloutPlan) versionNumber(version string) int { return slices.Index(p.Versions, version) + 1 }
 
-func (p *Plan) blueGreen() bool { return p.Spec.BlueGreen != nil }
+func (p *RolloutPlan) isBlueGreen() bool { return p.Spec.BlueGreen != nil }
 
 // IsBasicCanary reports whether the Rollout is a canary without traffic routing, where pod counts
 // decide the traffic split.
-func (p *Plan) Basic() bool { return !p.blueGreen() && p.Spec.Routing == rollouts.RoutingNone }
+func (p *RolloutPlan) IsBasicCanary() bool {
+	return !p.isBlueGreen() && p.Spec.Routing == rollouts.RoutingNone
+}
 
 // RoutesBySubsets reports whether traffic is routed by the subsets of a DestinationRule.
-func (p *Plan) BySubsets() bool { return p.Spec.Routing == rollouts.RoutingSubsets }
+func (p *RolloutPlan) RoutesBySubsets() bool { return p.Spec.Routing == rollouts.RoutingSubsets }
 
 // targets returns the versions that the canary and stable Services, or subsets, select in row r.
-func (p *Plan) targets(r *rollouts.Row) rollouts.Subsets {
-	if p.BySubsets() {
+func (p *RolloutPlan) targets(r *rollouts.Row) rollouts.Subsets {
+	if p.RoutesBySubsets() {
 		return r.Subsets
 	}
 	return rollouts.Subsets{Canary: r.CanaryService, Stable: r.StableService}
 }
 
 // usesHeaderRoute reports whether any step creates or removes a managed header route.
-func (p *Plan) header() bool {
-	return slices.ContainsFunc(p.Spec.Steps, func(s rollouts.Step) bool { return s.Header != "" })
+func (p *RolloutPlan) usesHeaderRoute() bool {
+	return slices.ContainsFunc(p.Spec.Steps, func(s rollouts.CanaryStep) bool { return s.Header != "" })
 }
 
 // EstimateDuration returns how long the script should take: the waits that it contains, plus time
 // for the controller to reconcile and settle after each move.
-func (p *Plan) Expected() time.Duration {
+func (p *RolloutPlan) EstimateDuration() time.Duration {
 	const beginAndEnd, pod, move = 6 * time.Second, 400 * time.Millisecond, 900 * time.Millisecond
 	d, title := beginAndEnd+p.Quiet-p.Ramp, "" // the pods of v1 become ready together
-	for stop := range p.all {
-		d += p.lasts(stop.Move)
+	for stop := range p.allStops {
+		d += p.moveDuration(stop.Move)
 		if stop.Title != title {
 			d, title = d+move, stop.Title
 		} else if p.Ramp == 0 {
@@ -143,7 +145,7 @@ func (p *Plan) Expected() time.Duration {
 }
 
 // moveDuration returns how long mv takes, excluding the controller's reaction.
-func (p *Plan) lasts(mv rollouts.Move) time.Duration {
+func (p *RolloutPlan) moveDuration(mv rollouts.RolloutMove) time.Duration {
 	switch mv.Act {
 	case rollouts.ActElapse:
 		return time.Duration(mv.Count) * time.Second
@@ -155,29 +157,29 @@ func (p *Plan) lasts(mv rollouts.Move) time.Duration {
 
 // CheckSettles returns an error if the simulated controller never reaches a steady state after some
 // move, or if the set-up does not end fully promoted.
-func (p *Plan) Rests(version string) error {
-	for stop := range p.all {
+func (p *RolloutPlan) CheckSettles(version string) error {
+	for stop := range p.allStops {
 		if stop.Row.Pass < 0 {
-			return scenario.Refuse("course", "by the model, Argo Rollouts %s does not come to rest after: %s", version, stop.Move)
+			return scenario.NewFieldError("course", "by the model, Argo Rollouts %s does not come to rest after: %s", version, stop.Move)
 		}
 	}
 	if p.Start.Stable != p.Start.Current {
-		return scenario.Refuse("course", "the set-up does not end on Argo Rollouts %s: %s is not promoted", version, p.Start.Current)
+		return scenario.NewFieldError("course", "the set-up does not end on Argo Rollouts %s: %s is not promoted", version, p.Start.Current)
 	}
 	return nil
 }
 
 // CheckMinPods rejects a minPodsPerReplicaSet with which the release never marks the Rollout
 // healthy.
-func (on Setting) CheckMinPods(minPods, replicas int) error {
+func (on Environment) CheckMinPods(minPods, replicas int) error {
 	if minPods > replicas && replicas > 0 && !on.Rules.MinPodsCappedToReplicas {
-		return scenario.Refuse("minPodsPerReplicaSet", "%d is more than the %d replicas: Argo Rollouts %s never calls such a Rollout healthy (v1.10 and later do)", minPods, replicas, on.Version)
+		return scenario.NewFieldError("minPodsPerReplicaSet", "%d is more than the %d replicas: Argo Rollouts %s never calls such a Rollout healthy (v1.10 and later do)", minPods, replicas, on.Version)
 	}
 	return nil
 }
 
 // NilIfNegative converts a parameter to an optional spec field, where -1 means unset.
-func Set(n int) *int {
+func NilIfNegative(n int) *int {
 	if n < 0 {
 		return nil
 	}

@@ -31,19 +31,19 @@ func baselines(t testing.TB) []string {
 }
 
 // tamperedRecording adds methods that alter a recording to break specific claims.
-type altered struct{ *enginetest.Tape }
+type tamperedRecording struct{ *enginetest.Recording }
 
 // begin returns the index of the first record that is strictly later than the start of the first
 // move. Records at the same time count as initial state.
-func (tp altered) begin() int {
-	at := slices.IndexFunc(tp.Facts, func(f recording.Fact) bool {
+func (tp tamperedRecording) begin() int {
+	at := slices.IndexFunc(tp.Facts, func(f recording.Record) bool {
 		return f.Step != nil && f.Step.Phase == "begin" && strings.HasPrefix(f.Step.Name, "1: ")
 	})
-	return at + slices.IndexFunc(tp.Facts[at:], func(f recording.Fact) bool { return f.T > tp.Facts[at].T })
+	return at + slices.IndexFunc(tp.Facts[at:], func(f recording.Record) bool { return f.T > tp.Facts[at].T })
 }
 
 // last returns the index of the last record of a matching object that precedes index before, or -1.
-func (tp altered) last(before int, resource string, match func(body obj) bool) int {
+func (tp tamperedRecording) last(before int, resource string, match func(body obj) bool) int {
 	for i := before - 1; i >= 0; i-- {
 		if o := tp.Facts[i].Object; o != nil && o.Resource == resource && o.Change != recording.Deleted && match(tp.body(i)) {
 			return i
@@ -52,7 +52,7 @@ func (tp altered) last(before int, resource string, match func(body obj) bool) i
 	return -1
 }
 
-func (tp altered) body(i int) obj {
+func (tp tamperedRecording) body(i int) obj {
 	var out obj
 	if err := json.Unmarshal(tp.Facts[i].Object.Body, &out); err != nil {
 		panic(err)
@@ -61,7 +61,7 @@ func (tp altered) body(i int) obj {
 }
 
 // changeBriefly inserts a change to an object right after record at, followed by its reversal.
-func (tp altered) blink(t testing.TB, at int, resource string, match func(obj) bool, change func(obj)) {
+func (tp tamperedRecording) changeBriefly(t testing.TB, at int, resource string, match func(obj) bool, change func(obj)) {
 	t.Helper()
 	i := tp.last(at, resource, match)
 	if i < 0 {
@@ -104,20 +104,20 @@ func ofVersion(version string) func(obj) bool {
 func anything(obj) bool { return true }
 
 // status briefly sets a field of the Rollout's status.
-func (tp altered) status(t testing.TB, field string, value any) {
-	tp.blink(t, tp.begin(), "rollouts.argoproj.io", anything, func(body obj) { in(body, "status")[field] = value })
+func (tp tamperedRecording) status(t testing.TB, field string, value any) {
+	tp.changeBriefly(t, tp.begin(), "rollouts.argoproj.io", anything, func(body obj) { in(body, "status")[field] = value })
 }
 
 // breakSelector briefly points a Service at an unknown pod template hash.
-func (tp altered) selects(t testing.TB, service string) {
-	tp.blink(t, tp.begin(), "services", named(service), func(body obj) {
+func (tp tamperedRecording) breakSelector(t testing.TB, service string) {
+	tp.changeBriefly(t, tp.begin(), "services", named(service), func(body obj) {
 		in(body, "spec", "selector")[v1alpha1.DefaultRolloutUniqueLabelKey] = "nobody"
 	})
 }
 
 // breakSubset briefly points a DestinationRule subset at an unknown pod template hash.
-func (tp altered) subset(t testing.TB, name string) {
-	tp.blink(t, tp.begin(), "destinationrules.networking.istio.io", anything, func(body obj) {
+func (tp tamperedRecording) breakSubset(t testing.TB, name string) {
+	tp.changeBriefly(t, tp.begin(), "destinationrules.networking.istio.io", anything, func(body obj) {
 		for _, s := range in(body, "spec")["subsets"].([]any) {
 			if s := s.(obj); s["name"] == name {
 				in(s, "labels")[v1alpha1.DefaultRolloutUniqueLabelKey] = "nobody"
@@ -127,15 +127,15 @@ func (tp altered) subset(t testing.TB, name string) {
 }
 
 // route briefly edits the routes of a VirtualService.
-func (tp altered) route(t testing.TB, service string, edit func(routes []any) []any) {
-	tp.blink(t, tp.begin(), "virtualservices.networking.istio.io", named(service), func(body obj) {
+func (tp tamperedRecording) route(t testing.TB, service string, edit func(routes []any) []any) {
+	tp.changeBriefly(t, tp.begin(), "virtualservices.networking.istio.io", named(service), func(body obj) {
 		spec := in(body, "spec")
 		spec["http"] = edit(spec["http"].([]any))
 	})
 }
 
 // changeWeights sets all weights of the primary route to an unpredicted value.
-func weigh(routes []any) []any {
+func changeWeights(routes []any) []any {
 	for _, r := range routes {
 		if r := r.(obj); r["name"] == "primary" {
 			for _, to := range r["route"].([]any) {
@@ -148,12 +148,12 @@ func weigh(routes []any) []any {
 
 // sized briefly changes a version's ReplicaSet. If the version has none yet, it derives one from
 // that of v1.
-func (tp altered) sized(t testing.TB, at int, version string, change func(obj)) {
+func (tp tamperedRecording) sized(t testing.TB, at int, version string, change func(obj)) {
 	if tp.last(at, "replicasets.apps", ofVersion(version)) >= 0 {
-		tp.blink(t, at, "replicasets.apps", ofVersion(version), change)
+		tp.changeBriefly(t, at, "replicasets.apps", ofVersion(version), change)
 		return
 	}
-	tp.blink(t, at, "replicasets.apps", ofVersion(runner.V1), func(body obj) {
+	tp.changeBriefly(t, at, "replicasets.apps", ofVersion(runner.V1), func(body obj) {
 		in(body, "metadata")["name"] = "drill-" + version
 		in(body, "spec", "template", "metadata", "labels")[driver.VersionLabel] = version
 		change(body)
@@ -162,7 +162,7 @@ func (tp altered) sized(t testing.TB, at int, version string, change func(obj)) 
 
 // alter tampers with the recording to break the claim with the given ID. It returns false for an
 // unknown ID.
-func (tp altered) alter(t testing.TB, claim string) bool {
+func (tp tamperedRecording) alter(t testing.TB, claim string) bool {
 	begin := tp.begin()
 	more := func(body obj) { in(body, "spec")["replicas"] = 99 }
 	switch kind, version, _ := strings.Cut(claim, "-v"); kind {
@@ -177,7 +177,7 @@ func (tp altered) alter(t testing.TB, claim string) bool {
 		// Leave the version that receives the traffic without an available pod.
 		tp.sized(t, begin, tp.stable(begin), func(body obj) { in(body, "status")["availableReplicas"] = 0 })
 	case "active", "preview", "canary-to", "stable-to":
-		return tp.leads(t, kind)
+		return tp.breakTarget(t, kind)
 	case "paused":
 		tp.status(t, "pauseConditions", []obj{{"reason": "nobody knows"}})
 	case "abort":
@@ -187,20 +187,20 @@ func (tp altered) alter(t testing.TB, claim string) bool {
 	case "steps":
 		tp.status(t, "currentStepIndex", 77)
 	case "weights":
-		tp.route(t, "drill", weigh)
+		tp.route(t, "drill", changeWeights)
 	case "weights-second":
-		tp.route(t, "drill-second", weigh)
+		tp.route(t, "drill-second", changeWeights)
 	case "header":
 		tp.route(t, "drill", func(routes []any) []any { return append(routes, obj{"name": runner.HeaderRoute}) })
 	case "header-at-pause":
-		tp.lastRoute(t)
+		tp.toggleHeaderRoute(t)
 	case "promotions":
-		say(runner.StepRest, 0, "Rollout completed update to revision 9 (abc): Nobody asked")(tp.Tape)
+		addLogLine(runner.StepSettle, 0, "Rollout completed update to revision 9 (abc): Nobody asked")(tp.Recording)
 	case "quiet":
 		tp.sized(t, tp.StepBegin(runner.StepQuiet)+1, runner.V1, more)
 	case "calm":
 		for range 30 {
-			say(quiet, 0, "Reconciliation completed")(tp.Tape)
+			addLogLine(quiet, 0, "Reconciliation completed")(tp.Recording)
 		}
 	default:
 		return false
@@ -209,7 +209,7 @@ func (tp altered) alter(t testing.TB, claim string) bool {
 }
 
 // stable returns the stable version at the start of the drill.
-func (tp altered) stable(begin int) string {
+func (tp tamperedRecording) stable(begin int) string {
 	rollout := tp.body(tp.last(begin, "rollouts.argoproj.io", anything))
 	hash := in(rollout, "status")["stableRS"]
 	set := tp.last(begin, "replicasets.apps", func(body obj) bool {
@@ -219,8 +219,8 @@ func (tp altered) stable(begin int) string {
 }
 
 // toggleHeaderRoute adds or removes the managed route just before the first promotion.
-func (tp altered) lastRoute(t testing.TB) {
-	at := slices.IndexFunc(tp.Facts, func(f recording.Fact) bool {
+func (tp tamperedRecording) toggleHeaderRoute(t testing.TB) {
+	at := slices.IndexFunc(tp.Facts, func(f recording.Record) bool {
 		return f.Step != nil && f.Step.Phase == "begin" && strings.HasSuffix(f.Step.Name, ": promote")
 	})
 	i := tp.last(at, "virtualservices.networking.istio.io", named("drill"))
@@ -236,13 +236,13 @@ func (tp altered) lastRoute(t testing.TB) {
 	tp.Set(i, without, "spec", "http")
 }
 
-func (tp altered) leads(t testing.TB, claim string) bool {
+func (tp tamperedRecording) breakTarget(t testing.TB, claim string) bool {
 	subset, _, _ := strings.Cut(claim, "-")
 	if tp.last(len(tp.Facts), "destinationrules.networking.istio.io", anything) >= 0 {
-		tp.subset(t, subset)
+		tp.breakSubset(t, subset)
 		return true
 	}
-	tp.selects(t, "drill-"+subset)
+	tp.breakSelector(t, "drill-"+subset)
 	return true
 }
 
@@ -257,17 +257,17 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 			// their own: the first depends on several series, and a later alteration undoes the
 			// second.
 			alone := []string{"to-nobody", "header"}
-			tp := altered{enginetest.Load(t, dir)}
+			tp := tamperedRecording{enginetest.Load(t, dir)}
 			for _, c := range tp.Verdict().Claims {
 				if c.Status != judge.Held {
 					t.Errorf("claim %s is %s as it is: %s", c.ID, c.Status, c.Why)
 				}
 				switch {
-				case c.Predicted == wholly: // the value cannot rise above 100 %
+				case c.Predicted == allTrafficLost: // the value cannot rise above 100 %
 				case slices.Contains(alone, c.ID):
-					one := altered{enginetest.Load(t, dir)}
+					one := tamperedRecording{enginetest.Load(t, dir)}
 					one.alter(t, c.ID)
-					one.Breaks(c.ID)
+					one.AssertBreaks(c.ID)
 				case !tp.alter(t, c.ID):
 					t.Errorf("no alteration is about the claim %s", c.ID)
 				}
@@ -282,4 +282,4 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 }
 
 // allTrafficLost is the predicted value of the claim "to-nobody" if no traffic reaches a ready pod.
-const wholly = "highest exactly 100 %"
+const allTrafficLost = "highest exactly 100 %"

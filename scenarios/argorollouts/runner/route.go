@@ -9,7 +9,7 @@ import (
 )
 
 // objectNames holds the names of the Rollout and of the objects that route its traffic.
-type names struct {
+type objectNames struct {
 	rollout                    string
 	active, preview            string
 	canary, stable             string
@@ -22,17 +22,17 @@ type names struct {
 }
 
 // names returns the object names from manifests/ or from the user's Rollout.
-func (p *Plan) names() names {
-	if p.named == nil {
-		p.named = new(p.name())
+func (p *RolloutPlan) names() objectNames {
+	if p.cachedNames == nil {
+		p.cachedNames = new(p.resolveNames())
 	}
-	return *p.named
+	return *p.cachedNames
 }
 
-func (p *Plan) name() names {
-	out, strategy := names{rollout: Name, route: Route}, p.strategy()
-	if p.Own != nil {
-		out.rollout, out.route = p.Own.Object().Name, p.OnlyRoute
+func (p *RolloutPlan) resolveNames() objectNames {
+	out, strategy := objectNames{rollout: RolloutName, route: RouteName}, p.strategy()
+	if p.UserRollout != nil {
+		out.rollout, out.route = p.UserRollout.Object().Name, p.OnlyRoute
 	}
 	if b := strategy.BlueGreen; b != nil {
 		out.active, out.preview = b.ActiveService, b.PreviewService
@@ -68,7 +68,7 @@ func (p *Plan) name() names {
 // ReadRouting fills the routing fields of w from the Services, VirtualServices and
 // DestinationRules. each yields all objects of a resource, and version maps a pod template hash to
 // a version name. For other routers it uses the weights in the Rollout's status.
-func (p *Plan) Route(w *rollouts.World, each func(resource string, yield func(*series.View)), version func(hash string) string) {
+func (p *RolloutPlan) ReadRouting(w *rollouts.World, each func(resource string, yield func(*series.View)), version func(hash string) string) {
 	names, noted := p.names(), w.Status.Weights
 	if w.Weight = noted.Canary; p.Spec.Routing == rollouts.RoutingSubsets {
 		w.Subsets = rollouts.Subsets{Canary: noted.CanaryVersion, Stable: noted.StableVersion}
@@ -77,11 +77,11 @@ func (p *Plan) Route(w *rollouts.World, each func(resource string, yield func(*s
 		of := map[string]*rollouts.Service{names.canary: &w.CanaryService, names.stable: &w.StableService, names.active: &w.ActiveService, names.preview: &w.PreviewService}
 		if s := of[v.Metadata.Name]; s != nil {
 			_, managed := v.Metadata.Annotations[v1alpha1.ManagedByRolloutsKey]
-			*s = rollouts.Service{Selector: version(selected(v)), Managed: managed}
+			*s = rollouts.Service{Selector: version(selectorHash(v)), Managed: managed}
 		}
 	})
 	each(VirtualServices, func(v *series.View) {
-		weight, ok := p.WeightIn(v.Metadata.Name)(v)
+		weight, ok := p.WeightReader(v.Metadata.Name)(v)
 		switch {
 		case ok && v.Metadata.Name == names.virtualService:
 			w.Weight, w.Header = int(weight.Num), hasHeader(v)
@@ -91,8 +91,8 @@ func (p *Plan) Route(w *rollouts.World, each func(resource string, yield func(*s
 	})
 	each(DestinationRules, func(v *series.View) {
 		if v.Metadata.Name == names.destinationRule {
-			canary, _ := inSubset(v, names.canarySubset)
-			stable, _ := inSubset(v, names.stableSubset)
+			canary, _ := subsetHash(v, names.canarySubset)
+			stable, _ := subsetHash(v, names.stableSubset)
 			w.Subsets = rollouts.Subsets{Canary: version(canary), Stable: version(stable)}
 		}
 	})
@@ -100,7 +100,7 @@ func (p *Plan) Route(w *rollouts.World, each func(resource string, yield func(*s
 
 // DefaultRouteName returns the name of the VirtualService's route if the Rollout lists no routes,
 // and "" otherwise. It takes the last route, because the controller inserts managed routes first.
-func (p *Plan) RouteOf(each func(resource string, yield func(*series.View))) string {
+func (p *RolloutPlan) DefaultRouteName(each func(resource string, yield func(*series.View))) string {
 	names, out := p.names(), ""
 	if names.virtualService == "" || names.route != "" {
 		return ""

@@ -21,12 +21,12 @@ import (
 // group.
 var versions = []string{"v1.7.2", "v1.8.2", "v1.8.3", "v1.9.2", "v1.10.1"}
 
-const unread = "v1.99.0"
+const unknownRelease = "v1.99.0"
 
 // upgradePaths maps each release to the from and to parameters used for upgrade-mid-flight.
-var changes = map[string]string{
+var upgradePaths = map[string]string{
 	"v1.7.2": "from: v1.7.2, to: v1.8.2", "v1.8.2": "from: v1.9.2, to: v1.9.2", "v1.8.3": "from: v1.9.2, to: v1.8.3",
-	"v1.9.2": "from: v1.8.3, to: v1.9.2", "v1.10.1": "from: v1.9.2, to: v1.10.1", unread: "to: " + unread,
+	"v1.9.2": "from: v1.8.3, to: v1.9.2", "v1.10.1": "from: v1.9.2, to: v1.10.1", unknownRelease: "to: " + unknownRelease,
 }
 
 // eachScenario runs test as a subtest for each scenario in cells.
@@ -47,9 +47,9 @@ func eachScenario(t *testing.T, test func(*testing.T, scenario.Scenario)) {
 // input returns a scenario's defaults with the given YAML overrides.
 func input(t testing.TB, s scenario.Scenario, version string, params ...string) scenario.Input {
 	t.Helper()
-	in := scenario.Input{Params: s.Defaults(), On: cluster.Offered(cluster.Embedded), Versions: map[string]string{scenario.ArgoRollouts: version, scenario.Kubernetes: "v1.34.2"}}
+	in := scenario.Input{Params: s.Defaults(), Capabilities: cluster.CapabilitiesOf(cluster.Embedded), Versions: map[string]string{scenario.ArgoRollouts: version, scenario.Kubernetes: "v1.34.2"}}
 	if s.Name() == "upgrade-mid-flight" {
-		params = append([]string{changes[version]}, params...)
+		params = append([]string{upgradePaths[version]}, params...)
 	}
 	for _, text := range params {
 		doc, err := strictyaml.Parse("params", []byte("{"+text+"}"))
@@ -87,7 +87,7 @@ func text(p judge.Prediction) string {
 
 // TestPredictionsMatchGoldenFiles checks each cell's prediction, grouping releases with the same
 // one, and the errors for invalid parameters.
-func TestAnswersMatchTheirGoldenFiles(t *testing.T) {
+func TestPredictionsMatchGoldenFiles(t *testing.T) {
 	eachScenario(t, func(t *testing.T, s scenario.Scenario) {
 		var b strings.Builder
 		for _, cell := range cells[s.Name()] {
@@ -103,7 +103,7 @@ func TestAnswersMatchTheirGoldenFiles(t *testing.T) {
 				fmt.Fprintf(&b, "  %s\n%s", strings.Join(of[key], " "), key)
 			}
 		}
-		for _, cell := range refused[s.Name()] {
+		for _, cell := range rejectedCells[s.Name()] {
 			in := input(t, s, "v1.8.2", cell)
 			err := s.Check(in.Params, in.Versions)
 			if fmt.Fprintf(&b, "{%s}\n  refused: %v\n", cell, err); err == nil {
@@ -116,14 +116,14 @@ func TestAnswersMatchTheirGoldenFiles(t *testing.T) {
 
 // TestPredictionsAreWellFormed checks that predictions read only defined series, that each claim
 // cites a source, and that parameters predict the same after a JSON round trip.
-func TestKeysAreSound(t *testing.T) {
+func TestPredictionsAreWellFormed(t *testing.T) {
 	eachScenario(t, func(t *testing.T, s scenario.Scenario) {
 		for _, cell := range cells[s.Name()] {
-			for _, version := range append([]string{unread}, versions...) {
+			for _, version := range append([]string{unknownRelease}, versions...) {
 				in, name := input(t, s, version, cell), cell+" on "+version
 				key := predict(t, s, in)
-				scenariotest.ReadsDefinedSeries(t, name, key)
-				scenariotest.HasBasis(t, name, key)
+				scenariotest.CheckSeriesDefined(t, name, key)
+				scenariotest.CheckWellFormed(t, name, key)
 				written, err := json.Marshal(in.Params)
 				if err != nil || text(key) != text(predict(t, s, input(t, s, version, string(written[1:len(written)-1])))) {
 					t.Errorf("%s: written and read again it predicts otherwise (%v)", name, err)
@@ -134,7 +134,7 @@ func TestKeysAreSound(t *testing.T) {
 }
 
 // TestAcceptedParametersCanBeJudged combines cells with each other and with random sizes and steps.
-func TestWhatIsAcceptedCanBeJudged(t *testing.T) {
+func TestAcceptedParametersCanBeJudged(t *testing.T) {
 	eachScenario(t, func(t *testing.T, s scenario.Scenario) {
 		rapid.Check(t, func(rt *rapid.T) {
 			params := rapid.SliceOfN(rapid.SampledFrom(cells[s.Name()]), 1, 3).Draw(rt, "cells")
@@ -147,13 +147,13 @@ func TestWhatIsAcceptedCanBeJudged(t *testing.T) {
 				return
 			}
 			seen := map[string]bool{}
-			for _, leg := range planOf(in).Legs() {
-				if seen[leg.Title] {
-					rt.Fatalf("two steps %q", leg.Title)
+			for _, phase := range planOf(in).Phases() {
+				if seen[phase.Title] {
+					rt.Fatalf("two steps %q", phase.Title)
 				}
-				seen[leg.Title] = true
+				seen[phase.Title] = true
 			}
-			scenariotest.ReadsDefinedSeries(t, fmt.Sprint(params), predict(t, s, in))
+			scenariotest.CheckSeriesDefined(t, fmt.Sprint(params), predict(t, s, in))
 		})
 	})
 }
@@ -180,13 +180,13 @@ func TestAGuardHasOneUnit(t *testing.T) {
 		for _, g := range key.Guards {
 			got = append(got, fmt.Sprintf("%s %.3g", g.ID, *g.Expected))
 		}
-		if scenariotest.ReadsDefinedSeries(t, c.scenario, key); strings.Join(got, ", ") != c.want {
+		if scenariotest.CheckSeriesDefined(t, c.scenario, key); strings.Join(got, ", ") != c.want {
 			t.Errorf("%+v: %s", c, got)
 		}
 	}
 }
 
-func TestNotesSayWhatAScriptComesTo(t *testing.T) {
+func TestNotesExplainSurprisingScripts(t *testing.T) {
 	t.Parallel()
 	s, _ := scenarios.Get("rollout")
 	for script, want := range map[string]string{

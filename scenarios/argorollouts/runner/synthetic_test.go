@@ -23,65 +23,65 @@ type obj = map[string]any
 
 const hashLabel = "rollouts-pod-template-hash"
 
-func planOf(in scenario.Input) *runner.Plan {
-	return in.Params.(runner.Drill).Plan(runner.SettingOf(in))
+func planOf(in scenario.Input) *runner.RolloutPlan {
+	return in.Params.(runner.DrillParams).Plan(runner.NewEnvironment(in))
 }
 
 // syntheticRecording is the recording of a controller that behaves exactly as planned. Records are
 // 10 ms apart, and each version's name is also its hash.
-type tape struct {
-	*runner.Plan
-	facts  []recording.Fact
-	at     time.Duration
-	passes float64
-	stored map[string]string
+type syntheticRecording struct {
+	*runner.RolloutPlan
+	records    []recording.Record
+	at         time.Duration
+	reconciles float64
+	stored     map[string]string
 }
 
-func (tp *tape) fact(f recording.Fact) {
+func (tp *syntheticRecording) add(f recording.Record) {
 	tp.at += 10 * time.Millisecond
 	f.T = int64(tp.at)
-	tp.facts = append(tp.facts, f)
+	tp.records = append(tp.records, f)
 }
 
 // object records an object if it has changed.
-func (tp *tape) object(resource, name string, body obj) {
+func (tp *syntheticRecording) object(resource, name string, body obj) {
 	if text := fmt.Sprint(body); tp.stored[resource+name] != text {
 		tp.stored[resource+name] = text
-		rv := uint64(len(tp.facts) + 1)
+		rv := uint64(len(tp.records) + 1)
 		body["metadata"] = obj{"name": name, "labels": obj{hashLabel: name}, "resourceVersion": fmt.Sprint(rv)}
 		raw, _ := json.Marshal(body)
-		tp.fact(recording.Fact{Object: &recording.Object{Change: recording.Modified, Resource: resource, Namespace: runner.Name, Name: name, RV: rv, Body: raw}})
+		tp.add(recording.Record{Object: &recording.Object{Change: recording.Modified, Resource: resource, Namespace: runner.RolloutName, Name: name, RV: rv, Body: raw}})
 	}
 }
 
-func (tp *tape) event(reason, message string) {
-	tp.fact(recording.Fact{Log: &recording.Log{Component: argorollouts.Name, Line: fmt.Sprintf(`{"event_reason":%q,"level":"info","msg":%q}`, reason, message)}})
+func (tp *syntheticRecording) event(reason, message string) {
+	tp.add(recording.Record{Log: &recording.Log{Component: argorollouts.Name, Line: fmt.Sprintf(`{"event_reason":%q,"level":"info","msg":%q}`, reason, message)}})
 }
 
 // second records one second of a running controller, with selector flaps if it is in a reconcile
 // loop.
-func (tp *tape) second(restless bool) {
-	for i := 0; restless && i < runner.Many; i++ {
-		tp.passes++
+func (tp *syntheticRecording) second(restless bool) {
+	for i := 0; restless && i < runner.MinSelectorFlaps; i++ {
+		tp.reconciles++
 		tp.event(rollouts.EventSwitch, "Switched selector")
 	}
 	tp.at += time.Second
-	tp.fact(recording.Fact{Sample: &recording.Sample{Series: "process_cpu_seconds_total", Value: tp.at.Seconds()}})
-	tp.fact(recording.Fact{Sample: &recording.Sample{Series: "rollout_reconcile_count", Labels: map[string]string{"name": runner.Name}, Value: tp.passes}})
+	tp.add(recording.Record{Sample: &recording.Sample{Series: "process_cpu_seconds_total", Value: tp.at.Seconds()}})
+	tp.add(recording.Record{Sample: &recording.Sample{Series: "rollout_reconcile_count", Labels: map[string]string{"name": runner.RolloutName}, Value: tp.reconciles}})
 }
 
-func (tp *tape) set(version string, size, available int) {
+func (tp *syntheticRecording) set(version string, size, available int) {
 	tp.object(runner.ReplicaSets, version, obj{"spec": obj{"replicas": size, "template": obj{"metadata": obj{"labels": obj{driver.VersionLabel: version}}}}, "status": obj{"availableReplicas": available}})
 }
 
-func (tp *tape) weight(name string, weight int, header bool) {
-	routes := []obj{{"name": runner.Route, "route": []obj{{"destination": obj{"host": runner.CanaryService, "subset": runner.CanarySubset}, "weight": weight}}}, {"name": runner.HeaderRoute}}
-	tp.object(runner.VirtualServices, name, obj{"spec": obj{"http": routes[:1+int(runner.Truth(header).Num)]}})
+func (tp *syntheticRecording) weight(name string, weight int, header bool) {
+	routes := []obj{{"name": runner.RouteName, "route": []obj{{"destination": obj{"host": runner.CanaryService, "subset": runner.CanarySubset}, "weight": weight}}}, {"name": runner.HeaderRoute}}
+	tp.object(runner.VirtualServices, name, obj{"spec": obj{"http": routes[:1+int(runner.BoolValue(header).Num)]}})
 }
 
 // row records the changes of one reconcile in order: pod availability, routing objects, the
 // Rollout's status, and ReplicaSet sizes.
-func (tp *tape) row(r, before rollouts.Row) {
+func (tp *syntheticRecording) row(r, before rollouts.Row) {
 	for _, v := range tp.Versions {
 		if r.Size[v] >= before.Size[v] || r.Available[v] > before.Available[v] {
 			tp.set(v, before.Size[v], r.Available[v])
@@ -91,14 +91,14 @@ func (tp *tape) row(r, before rollouts.Row) {
 		tp.object(runner.Services, "drill-"+s[0], obj{"spec": obj{"selector": obj{hashLabel: s[1]}}})
 	}
 	if r.WeightFirst {
-		tp.weight(runner.Name, r.Weight, r.Header)
+		tp.weight(runner.RolloutName, r.Weight, r.Header)
 	}
-	tp.object(runner.DestinationRules, runner.Name, obj{"spec": obj{"subsets": []obj{{"name": "stable", "labels": obj{hashLabel: r.Subsets.Stable}}, {"name": "canary", "labels": obj{hashLabel: r.Subsets.Canary}}}}})
-	tp.weight(runner.Name, r.Weight, r.Header)
-	tp.weight("drill-second", r.Second, r.Header)
-	tp.object(runner.AnalysisRuns, runner.Name, obj{"status": obj{"phase": map[bool]string{true: "Running"}[r.Analysing]}})
-	status := obj{"phase": r.Phase, "currentPodHash": r.Current, "stableRS": r.Stable, "currentStepIndex": r.Index, "abort": r.Abort, "pauseConditions": make([]obj, int(runner.Truth(r.Paused).Num))}
-	tp.object(runner.Rollouts, runner.Name, obj{"spec": obj{"replicas": r.Replicas}, "status": status})
+	tp.object(runner.DestinationRules, runner.RolloutName, obj{"spec": obj{"subsets": []obj{{"name": "stable", "labels": obj{hashLabel: r.Subsets.Stable}}, {"name": "canary", "labels": obj{hashLabel: r.Subsets.Canary}}}}})
+	tp.weight(runner.RolloutName, r.Weight, r.Header)
+	tp.weight("drill-second", r.SecondWeight, r.Header)
+	tp.object(runner.AnalysisRuns, runner.RolloutName, obj{"status": obj{"phase": map[bool]string{true: "Running"}[r.Analysing]}})
+	status := obj{"phase": r.Phase, "currentPodHash": r.Current, "stableRS": r.Stable, "currentStepIndex": r.Index, "abort": r.Abort, "pauseConditions": make([]obj, int(runner.BoolValue(r.Paused).Num))}
+	tp.object(runner.Rollouts, runner.RolloutName, obj{"spec": obj{"replicas": r.Replicas}, "status": status})
 	for _, v := range tp.Versions {
 		tp.set(v, r.Size[v], r.Available[v])
 	}
@@ -108,36 +108,36 @@ func (tp *tape) row(r, before rollouts.Row) {
 	}
 }
 
-func record(p *runner.Plan) *tape {
-	tp, before := &tape{Plan: p, stored: map[string]string{}}, p.Start
+func record(p *runner.RolloutPlan) *syntheticRecording {
+	tp, before := &syntheticRecording{RolloutPlan: p, stored: map[string]string{}}, p.Start
 	tp.row(before, before)
 	tp.event("", "Patched: ")
 	tp.event("", "Rollout completed update to revision 1 (v1): Initial deploy")
-	for _, leg := range append(p.Legs(), rollouts.Leg{Title: runner.StepQuiet}) {
-		tp.fact(recording.Fact{Step: &recording.Step{Name: leg.Title, Phase: "begin"}})
-		for _, r := range leg.Rows {
+	for _, phase := range append(p.Phases(), rollouts.ScriptPhase{Title: runner.StepQuiet}) {
+		tp.add(recording.Record{Step: &recording.StepEvent{Name: phase.Title, Phase: "begin"}})
+		for _, r := range phase.Rows {
 			tp.row(r, before)
 			before = r
 		}
-		tp.second(slices.ContainsFunc(leg.Stops, func(s rollouts.Stop) bool { return s.Restless }))
-		for end := tp.at + p.Quiet; leg.Title == runner.StepQuiet && tp.at < end; {
-			tp.second(p.Restless())
+		tp.second(slices.ContainsFunc(phase.Stops, func(s rollouts.MoveResult) bool { return s.HotLoop }))
+		for end := tp.at + p.Quiet; phase.Title == runner.StepQuiet && tp.at < end; {
+			tp.second(p.IsHotLooping())
 		}
-		tp.fact(recording.Fact{Step: &recording.Step{Name: leg.Title, Phase: "end"}})
+		tp.add(recording.Record{Step: &recording.StepEvent{Name: phase.Title, Phase: "end"}})
 	}
 	return tp
 }
 
 // unsimulatedClaims lists claims about what a synthetic recording omits: durations, analyses,
 // Leases and HPAs.
-var untaped = strings.Fields("abort-delay abort-delay-again deadline nobody-writes analyses leaders without-a-leader writers desired syncs quiet-autoscaler")
+var unsimulatedClaims = strings.Fields("abort-delay abort-delay-again deadline nobody-writes analyses leaders without-a-leader writers desired syncs quiet-autoscaler")
 
-func (tp *tape) judged(t testing.TB, key judge.Prediction) judge.Verdict {
+func (tp *syntheticRecording) verdict(t testing.TB, key judge.Prediction) judge.Verdict {
 	t.Helper()
 	key.Claims = slices.DeleteFunc(slices.Clone(key.Claims), func(c judge.Claim) bool {
-		return slices.Contains(untaped, c.ID) || c.ID == "active" && tp.Spec.BlueGreen == nil
+		return slices.Contains(unsimulatedClaims, c.ID) || c.ID == "active" && tp.Spec.BlueGreen == nil
 	})
-	set, err := series.Read(recordingtest.Of(t, tp.at, tp.facts...), key.Definitions)
+	set, err := series.Read(recordingtest.NewReader(t, tp.at, tp.records...), key.Definitions)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -151,14 +151,14 @@ func (tp *tape) judged(t testing.TB, key judge.Prediction) judge.Verdict {
 // TestSimulatedRecordingSatisfiesPrediction checks that a recording generated from the model
 // passes. It also checks that the recording breaks every exact claim that differs in the previous
 // release's prediction.
-func TestWhatTheModelDoesIsWhatItPredicts(t *testing.T) {
+func TestSimulatedRecordingSatisfiesPrediction(t *testing.T) {
 	eachScenario(t, func(t *testing.T, s scenario.Scenario) {
 		for _, cell := range cells[s.Name()] {
 			var wrong judge.Prediction
 			for _, version := range versions {
 				in := input(t, s, version, cell)
 				key, tp := predict(t, s, in), record(planOf(in))
-				v := tp.judged(t, key)
+				v := tp.verdict(t, key)
 				if v.Outcome != judge.Pass {
 					t.Errorf("%s on %s: %s: %q", cell, version, v.Outcome, v.Reasons)
 				}
@@ -168,7 +168,7 @@ func TestWhatTheModelDoesIsWhatItPredicts(t *testing.T) {
 					}
 				}
 				if wrong.Claims = slices.DeleteFunc(wrong.Claims, func(c judge.Claim) bool { return !contradicts(c, key) }); len(wrong.Claims) > 0 {
-					for _, c := range tp.judged(t, wrong).Claims {
+					for _, c := range tp.verdict(t, wrong).Claims {
 						if c.Status == judge.Held {
 							t.Errorf("%s on %s: claim %s of the release before holds: %s", cell, version, c.ID, c.Predicted)
 						}

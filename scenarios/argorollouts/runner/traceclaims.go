@@ -13,135 +13,135 @@ import (
 
 // TraceClaims returns the default claims, which cover the whole trace: routing, ReplicaSet sizes,
 // status and the final state.
-func (p *Plan) Traced() []judge.Claim {
-	out := p.routing()
+func (p *RolloutPlan) TraceClaims() []judge.Claim {
+	out := p.routingClaims()
 	for _, v := range p.Versions {
-		out = append(out, p.Sizes("size-"+v, v))
+		out = append(out, p.SizesClaim("size-"+v, v))
 	}
 	pauses := []rollouts.Rule{rollouts.RuleReset, rollouts.RuleWindowSkips}
-	if p.blueGreen() {
+	if p.isBlueGreen() {
 		pauses = []rollouts.Rule{rollouts.RuleApproval, rollouts.RulePauseOver, rollouts.RuleFastTrack, rollouts.RuleCheckPoint}
 	}
-	most := float64(slices.Max(p.Sequence(rollouts.Row.Pods)))
+	maxPods := float64(slices.Max(p.Sequence(rollouts.Row.Pods)))
 	out = append(out,
-		p.Claim("most-pods", "the greatest number of pods that all versions together are wanted to have",
-			judge.Bound{Of: Total, Extreme: judge.Greatest, Low: most, High: most, Unit: "pods", Window: p.Drilled()}, p.SizeRules()...),
-		p.Takes("paused", "the Rollout is paused and goes on exactly so (1 = paused)", Paused, pauses...),
-		p.Aborts("abort"),
-		p.Takes("stable", "these versions are the stable one, in this order (1 = v1)", Stable, p.promotes()...),
-		p.promotions("promotions", "the controller logs exactly these reasons for promotions"))
+		p.NewClaim("most-pods", "the greatest number of pods that all versions together are wanted to have",
+			judge.Bound{Of: SeriesTotalPods, Extreme: judge.Highest, Low: maxPods, High: maxPods, Unit: "pods", Window: p.DrillWindow()}, p.SizeRules()...),
+		p.SequenceClaim("paused", "the Rollout is paused and goes on exactly so (1 = paused)", SeriesPaused, pauses...),
+		p.AbortStatusClaim("abort"),
+		p.SequenceClaim("stable", "these versions are the stable one, in this order (1 = v1)", SeriesStable, p.promotionRules()...),
+		p.promotionReasonsClaim("promotions", "the controller logs exactly these reasons for promotions"))
 	for _, v := range p.Versions {
-		out = append(out, p.Ends("final-"+v, "the available pods of "+v+" at the end", Available(v), rollouts.RuleScaleDown))
+		out = append(out, p.FinalValueClaim("final-"+v, "the available pods of "+v+" at the end", AvailableSeries(v), rollouts.RuleScaleDown))
 	}
-	return slices.Concat(out, p.legwise(), p.ending())
+	return slices.Concat(out, p.analysisAndRestartClaims(), p.steadyStateClaims())
 }
 
 // analysisAndRestartClaims claims, for each phase, whether an analysis is still running at its end
 // and how many pods a restart evicts.
-func (p *Plan) legwise() (out []judge.Claim) {
-	if !slices.ContainsFunc(p.Stops, func(s rollouts.Stop) bool { return s.Row.Analysing || s.Move.Act == rollouts.ActRestart }) {
+func (p *RolloutPlan) analysisAndRestartClaims() (out []judge.Claim) {
+	if !slices.ContainsFunc(p.Stops, func(s rollouts.MoveResult) bool { return s.Row.Analysing || s.Move.Act == rollouts.ActRestart }) {
 		return nil
 	}
 	rule := rollouts.RuleStepAnalysis
-	if p.blueGreen() {
+	if p.isBlueGreen() {
 		rule = rollouts.RulePreAnalysis
 	}
-	for _, leg := range p.Legs() {
-		n, _, _ := strings.Cut(leg.Title, ":")
-		in, last := During(leg.Title), leg.Stops[len(leg.Stops)-1]
-		if (leg.Start.Analysing || last.Row.Analysing) && !last.Away {
-			out = append(out, p.Claim("analysis-"+n, fmt.Sprintf("analyses that run after the step %q", leg.Title), judge.Final{Of: Analysing, Want: Truth(last.Row.Analysing), Window: in}, rule))
+	for _, phase := range p.Phases() {
+		n, _, _ := strings.Cut(phase.Title, ":")
+		in, last := StepWindow(phase.Title), phase.Stops[len(phase.Stops)-1]
+		if (phase.Start.Analysing || last.Row.Analysing) && !last.ControllerDown {
+			out = append(out, p.NewClaim("analysis-"+n, fmt.Sprintf("analyses that run after the step %q", phase.Title), judge.Final{Of: SeriesRunningAnalyses, Want: BoolValue(last.Row.Analysing), Window: in}, rule))
 		}
-		if slices.ContainsFunc(leg.Stops, func(s rollouts.Stop) bool { return s.Move.Act == rollouts.ActRestart }) {
-			least, all := float64(slices.Min(leg.Sequence(rollouts.Row.Serving))), leg.Start.Pods()
+		if slices.ContainsFunc(phase.Stops, func(s rollouts.MoveResult) bool { return s.Move.Act == rollouts.ActRestart }) {
+			minAvailable, all := float64(slices.Min(phase.Sequence(rollouts.Row.Serving))), phase.Start.Pods()
 			out = append(out,
-				p.Claim("restarted-"+n, fmt.Sprintf("pods that are evicted in the step %q", leg.Title), judge.Count{Of: Restarted, Min: all, Max: all, Witness: Logged, Window: in}, rollouts.RuleRestart),
-				p.Claim("least-"+n, "the fewest that are available meanwhile", judge.Bound{Of: Available(leg.Start.Current), Extreme: judge.Least, Low: least, High: least, Unit: "pods", Window: in}, rollouts.RuleRestart))
+				p.NewClaim("restarted-"+n, fmt.Sprintf("pods that are evicted in the step %q", phase.Title), judge.Count{Of: SeriesRestartedPods, Min: all, Max: all, LivenessSeries: SeriesLogLines, Window: in}, rollouts.RuleRestart),
+				p.NewClaim("least-"+n, "the fewest that are available meanwhile", judge.Bound{Of: AvailableSeries(phase.Start.Current), Extreme: judge.Lowest, Low: minAvailable, High: minAvailable, Unit: "pods", Window: in}, rollouts.RuleRestart))
 		}
 	}
 	return out
 }
 
 // routingClaims returns the claims about weights and about which versions receive traffic.
-func (p *Plan) routing() []judge.Claim {
+func (p *RolloutPlan) routingClaims() []judge.Claim {
 	switch {
-	case p.blueGreen():
+	case p.isBlueGreen():
 		return []judge.Claim{
-			p.Takes("active", "the active Service selects exactly these versions, in this order (1 = v1)", Active, rollouts.RuleActive, rollouts.RuleFastTrack),
-			p.Takes("preview", "the preview Service selects exactly these versions, in this order", Preview, rollouts.RulePreview),
-			p.toNobody(rollouts.RuleActive),
+			p.SequenceClaim("active", "the active Service selects exactly these versions, in this order (1 = v1)", SeriesActive, rollouts.RuleActive, rollouts.RuleFastTrack),
+			p.SequenceClaim("preview", "the preview Service selects exactly these versions, in this order", SeriesPreview, rollouts.RulePreview),
+			p.noReadyPodClaim(rollouts.RuleActive),
 		}
-	case p.Basic():
-		return []judge.Claim{p.Indices()}
+	case p.IsBasicCanary():
+		return []judge.Claim{p.StepIndexClaim()}
 	}
 	target, rule := "Service", rollouts.RuleServices
-	if p.BySubsets() {
+	if p.RoutesBySubsets() {
 		target, rule = "subset", rollouts.RuleSubsetGuard
 	} else if p.Spec.PingPong {
 		rule = rollouts.RulePingPong
 	}
 	leads := target + " leads to exactly these versions, in this order"
-	out := append([]judge.Claim{p.Weights(), p.Indices()}, p.canaryTo("the canary "+leads, rule)...)
-	out = append(out, p.Takes("stable-to", "the stable "+leads, StableTo, rule), p.toNobody(rollouts.RuleBranchD, rollouts.RuleEarlyZero, rollouts.RuleSubsetGuard))
+	out := append([]judge.Claim{p.WeightsClaim(), p.StepIndexClaim()}, p.canaryTargetClaims("the canary "+leads, rule)...)
+	out = append(out, p.SequenceClaim("stable-to", "the stable "+leads, SeriesStableTarget, rule), p.noReadyPodClaim(rollouts.RuleBranchD, rollouts.RuleEarlyZero, rollouts.RuleSubsetGuard))
 	if p.Spec.SecondService {
-		out = append(out, p.Takes("weights-second", "the second VirtualService's canary weight takes exactly these values, in this order", Second, rollouts.RuleSetWeightIn))
+		out = append(out, p.SequenceClaim("weights-second", "the second VirtualService's canary weight takes exactly these values, in this order", SeriesSecondWeight, rollouts.RuleSetWeightIn))
 	}
-	if !p.header() {
+	if !p.usesHeaderRoute() {
 		return out
 	}
 	rules := []rollouts.Rule{rollouts.RuleHeader, rollouts.RuleHeaderLost, rollouts.RuleStableGuard}
-	out = append(out, p.Takes("header", "the managed route is there and gone exactly so (1 = there)", Header, rules...))
-	if i := slices.IndexFunc(p.Stops, func(s rollouts.Stop) bool { return s.Move.Act == rollouts.ActPromote }); i > 0 {
-		out = append(out, p.Claim("header-at-pause", "whether the managed route is there before the first promotion (1 = there)",
-			judge.Final{Of: Header, Want: Truth(p.Stops[i-1].Row.Header), Window: series.Window{From: p.Drilled().From, To: p.Stops[i-1].Title}}, rules...))
+	out = append(out, p.SequenceClaim("header", "the managed route is there and gone exactly so (1 = there)", SeriesHeaderRoute, rules...))
+	if i := slices.IndexFunc(p.Stops, func(s rollouts.MoveResult) bool { return s.Move.Act == rollouts.ActPromote }); i > 0 {
+		out = append(out, p.NewClaim("header-at-pause", "whether the managed route is there before the first promotion (1 = there)",
+			judge.Final{Of: SeriesHeaderRoute, Want: BoolValue(p.Stops[i-1].Row.Header), Window: series.Window{From: p.DrillWindow().From, To: p.Stops[i-1].Title}}, rules...))
 	}
 	return out
 }
 
 // noReadyPodClaim claims the highest percentage of traffic that is routed to a version without an
 // available pod.
-func (p *Plan) toNobody(rules ...rollouts.Rule) judge.Claim {
-	check := judge.Bound{Of: Nobody, Extreme: judge.Greatest, Unit: "%", Window: p.Drilled()}
-	p.states(func(l *load, sure bool) {
-		check.High = max(check.High, l.nobody())
+func (p *RolloutPlan) noReadyPodClaim(rules ...rollouts.Rule) judge.Claim {
+	check := judge.Bound{Of: NoReadyPodTraffic, Extreme: judge.Highest, Unit: "%", Window: p.DrillWindow()}
+	p.forEachLoad(func(l *trafficLoad, sure bool) {
+		check.High = max(check.High, l.noReadyPodTraffic())
 		if sure {
-			check.Low = max(check.Low, l.nobody())
+			check.Low = max(check.Low, l.noReadyPodTraffic())
 		}
 	})
-	return p.Claim("to-nobody", "the greatest share of the traffic, in percent, that leads to a version without an available pod", check, rules...)
+	return p.NewClaim("to-nobody", "the greatest share of the traffic, in percent, that leads to a version without an available pod", check, rules...)
 }
 
 // canaryTargetClaims claims which versions the canary Service or subset selects. For phases in
 // which the selector flaps, it claims the flapping instead.
-func (p *Plan) canaryTo(what string, rule rollouts.Rule) (out []judge.Claim) {
-	legs, after, n := p.Legs(), 0, 0
-	for i, leg := range legs {
-		if !slices.ContainsFunc(leg.Stops, func(s rollouts.Stop) bool { return s.Restless || s.Flips }) {
+func (p *RolloutPlan) canaryTargetClaims(what string, rule rollouts.Rule) (out []judge.Claim) {
+	phases, after, n := p.Phases(), 0, 0
+	for i, phase := range phases {
+		if !slices.ContainsFunc(phase.Stops, func(s rollouts.MoveResult) bool { return s.HotLoop || s.ServiceFlaps }) {
 			continue
 		}
 		if after == 0 && i > 0 {
-			out = append(out, p.Claim("canary-to", "before the step "+leg.Title+" "+what, p.leadsIn(legs[:i], legs[i-1].Title), rule))
+			out = append(out, p.NewClaim("canary-to", "before the step "+phase.Title+" "+what, p.canaryTargetCheck(phases[:i], phases[i-1].Title), rule))
 		}
 		after, n = i+1, n+1
-		in := During(leg.Title)
-		if after == len(legs) {
+		in := StepWindow(phase.Title)
+		if after == len(phases) {
 			in.To = StepQuiet
 		}
-		if flapsLong(leg) || after == len(legs) && leg.Restless() {
-			out = append(out, p.Flaps(nth("restless", n), in))
+		if flapsDuringWait(phase) || after == len(phases) && phase.IsHotLooping() {
+			out = append(out, p.FlappingClaim(numberedID("restless", n), in))
 		}
 	}
 	switch {
 	case after == 0:
-		out = append(out, p.Takes("canary-to", what+" (1 = v1)", CanaryTo, rule))
-	case after < len(legs) && !legs[after-1].Restless():
-		out = append(out, p.Claim("canary-to-after", "from the step "+legs[after].Title+" on "+what, p.leadsIn(legs[after:], StepQuiet), rule))
+		out = append(out, p.SequenceClaim("canary-to", what+" (1 = v1)", SeriesCanaryTarget, rule))
+	case after < len(phases) && !phases[after-1].IsHotLooping():
+		out = append(out, p.NewClaim("canary-to-after", "from the step "+phases[after].Title+" on "+what, p.canaryTargetCheck(phases[after:], StepQuiet), rule))
 	}
 	return out
 }
 
 // numberedID returns id for n == 1, and id with the suffix "-n" otherwise.
-func nth(id string, n int) string {
+func numberedID(id string, n int) string {
 	if n == 1 {
 		return id
 	}
@@ -150,9 +150,9 @@ func nth(id string, n int) string {
 
 // flapsDuringWait reports whether the phase waits while the controller is in a reconcile loop,
 // which leaves enough time to count its writes.
-func flapsLong(leg rollouts.Leg) bool {
-	for i, next := range leg.Stops[1:] {
-		if leg.Stops[i].Restless && next.Move.Act == rollouts.ActElapse {
+func flapsDuringWait(phase rollouts.ScriptPhase) bool {
+	for i, next := range phase.Stops[1:] {
+		if phase.Stops[i].HotLoop && next.Move.Act == rollouts.ActElapse {
 			return true
 		}
 	}
@@ -161,36 +161,36 @@ func flapsLong(leg rollouts.Leg) bool {
 
 // canaryTargetCheck returns a check of the canary target's values from the start of the given
 // phases to the end of step to.
-func (p *Plan) leadsIn(legs []rollouts.Leg, to string) judge.Check {
-	trace := rollouts.Trace{Start: legs[0].Start}
-	for _, leg := range legs {
-		trace.Rows = append(trace.Rows, leg.Rows...)
+func (p *RolloutPlan) canaryTargetCheck(phases []rollouts.ScriptPhase, to string) judge.Check {
+	trace := rollouts.Trace{Start: phases[0].Start}
+	for _, phase := range phases {
+		trace.Rows = append(trace.Rows, phase.Rows...)
 	}
-	return p.In(trace, series.Window{From: legs[0].Title, To: to}, CanaryTo)
+	return p.SequenceCheck(trace, series.Window{From: phases[0].Title, To: to}, SeriesCanaryTarget)
 }
 
 // maxIdleReconcilesPerSecond allows for an idle controller's informer resyncs and leftover timers.
 // A higher rate indicates a reconcile loop.
-const passesASecond = 1
+const maxIdleReconcilesPerSecond = 1
 
 // steadyStateClaims claims that nothing changes after the last move.
-func (p *Plan) ending() []judge.Claim {
-	calm := append(p.Moving(), Total, Stable, Current, Paused, Abort)
+func (p *RolloutPlan) steadyStateClaims() []judge.Claim {
+	unchanged := append(p.ProgressSeries(), SeriesTotalPods, SeriesStable, SeriesCurrent, SeriesPaused, SeriesAbort)
 	if p.Spec.SecondService {
-		calm = append(calm, Second)
+		unchanged = append(unchanged, SeriesSecondWeight)
 	}
-	if p.header() {
-		calm = append(calm, Header)
+	if p.usesHeaderRoute() {
+		unchanged = append(unchanged, SeriesHeaderRoute)
 	}
 	switch {
-	case p.Restless():
-		return []judge.Claim{p.Still("quiet", "after the end nothing changes but the canary Service: no size, no weight", append(calm, StableTo)...)}
-	case !p.blueGreen() && !p.Basic():
-		calm = append(calm, CanaryTo, StableTo)
+	case p.IsHotLooping():
+		return []judge.Claim{p.UnchangedClaim("quiet", "after the end nothing changes but the canary Service: no size, no weight", append(unchanged, SeriesStableTarget)...)}
+	case !p.isBlueGreen() && !p.IsBasicCanary():
+		unchanged = append(unchanged, SeriesCanaryTarget, SeriesStableTarget)
 	}
-	return []judge.Claim{p.Still("quiet", "after the end nothing changes: no size, no selector, no weight, no write of the controller", append(calm, Writes)...), {
+	return []judge.Claim{p.UnchangedClaim("quiet", "after the end nothing changes: no size, no selector, no weight, no write of the controller", append(unchanged, SeriesWrites)...), {
 		ID: "calm", Sentence: "after the end the controller's passes are few",
 		Basis: []string{"a pass that changes nothing is only followed by another where a timer is left"},
-		Check: judge.Count{Of: Reconciles, Max: passesASecond * int(p.Quiet/time.Second), Witness: Alive, For: p.Quiet, Window: During(StepQuiet)},
+		Check: judge.Count{Of: SeriesReconciles, Max: maxIdleReconcilesPerSecond * int(p.Quiet/time.Second), LivenessSeries: SeriesControllerCPU, For: p.Quiet, Window: StepWindow(StepQuiet)},
 	}}
 }

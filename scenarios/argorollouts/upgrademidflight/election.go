@@ -20,9 +20,9 @@ const (
 	renewEvery    = 2 * time.Second
 	// maxRetryInterval is 2.2 times the retry period. A candidate retries after 1 to 2.2 periods
 	// (k8s.io/client-go tools/leaderelection/leaderelection.go:72 and :251, v0.29.3).
-	retryMost = 4400 * time.Millisecond
+	maxRetryInterval = 4400 * time.Millisecond
 	// requestSlack allows for slow API requests on a busy machine.
-	slow = time.Second
+	requestSlack = time.Second
 )
 
 // leases is the resource of the leader election Lease.
@@ -42,7 +42,7 @@ var processes = [2]int{1, 2}
 func electionDefinitions() []series.Definition {
 	out := []series.Definition{{Name: seriesHolder, Doc: "who has the lease of the leader", Object: &series.FromObject{
 		Resource: leases, Namespace: argorollouts.Namespace, Value: func(v *series.View) (series.Value, bool) {
-			return series.Text(v.Spec.HolderIdentity), v.Metadata.Name == argorollouts.Lock
+			return series.Text(v.Spec.HolderIdentity), v.Metadata.Name == argorollouts.LeaseName
 		},
 	}}}
 	for _, n := range processes {
@@ -54,28 +54,28 @@ func electionDefinitions() []series.Definition {
 		out = append(out,
 			of(seriesIdentity(n), "identity in the election", `"msg":"Leaderelection get id ([^"]+)"`),
 			of(seriesLeads(n), "begin of the lead", `"msg":"I am the new leader: ([^"]+)"`),
-			of(seriesWrote(n), "writes", runner.Wrote))
+			of(seriesWrote(n), "writes", runner.WriteLogPattern))
 	}
 	return out
 }
 
 // electionClaims claims the order of the leaders, the time without a leader, and that only the
 // leader writes.
-func (k key) election() []judge.Claim {
-	in := k.Drilled()
-	basis := k.Basis(rollouts.RuleLease, rollouts.RuleRelease)
+func (k upgradePredictor) electionClaims() []judge.Claim {
+	in := k.DrillWindow()
+	basis := k.SourceRefs(rollouts.RuleLease, rollouts.RuleRelease)
 	return []judge.Claim{
-		{ID: "leaders", Sentence: "these controllers have the lease, in this order (1 is the first version, 2 the other)", Basis: basis, Check: leaders{in}},
+		{ID: "leaders", Sentence: "these controllers have the lease, in this order (1 is the first version, 2 the other)", Basis: basis, Check: leaderOrderCheck{in}},
 		{
 			ID: "without-a-leader", Sentence: "from when the first version ends until the other leads it takes so long: the lease is not given back, and must be old enough",
-			Basis: basis, Check: interregnum{end: k.p.stepEnd()},
+			Basis: basis, Check: leaderGapCheck{end: k.p.stepEnd()},
 		},
-		{ID: "writers", Sentence: "a controller writes only while it leads", Basis: k.Basis(rollouts.RuleLead), Check: writers{in: in, end: k.p.stepEnd()}},
+		{ID: "writers", Sentence: "a controller writes only while it leads", Basis: k.SourceRefs(rollouts.RuleLeaderStart), Check: leaderWritesCheck{in: in, end: k.p.stepEnd()}},
 	}
 }
 
 // markBroken returns f as a broken finding with the given reason, located at point p.
-func broken(f judge.Finding, p series.Point, format string, args ...any) judge.Finding {
+func markBroken(f judge.Finding, p series.Point, format string, args ...any) judge.Finding {
 	f.Status, f.Why = judge.Broken, fmt.Sprintf(format, args...)
 	if at := p.T; at > 0 {
 		f.At, f.Objects = &at, []string{p.Ref}
@@ -84,17 +84,17 @@ func broken(f judge.Finding, p series.Point, format string, args ...any) judge.F
 }
 
 // leaderOrderCheck checks that the old controller holds the Lease first and the new one second.
-type leaders struct{ in series.Window }
+type leaderOrderCheck struct{ in series.Window }
 
-func (leaders) Predicted() string { return "1 → 2" }
-func (leaders) Series() []string {
+func (leaderOrderCheck) Predicted() string { return "1 → 2" }
+func (leaderOrderCheck) Series() []string {
 	return []string{seriesHolder, seriesIdentity(1), seriesIdentity(2)}
 }
 
-func (c leaders) Eval(set *series.Set) (judge.Finding, error) {
+func (c leaderOrderCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.Resolve(c.in)
 	if !ok {
-		return judge.Untold("the script did not run from step %q to the end of step %q", c.in.From, c.in.To), nil
+		return judge.Inconclusivef("the script did not run from step %q to the end of step %q", c.in.From, c.in.To), nil
 	}
 	holder, err := set.Get(seriesHolder)
 	if err != nil {
@@ -112,7 +112,7 @@ func (c leaders) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	changes := holder.Changes(in)
 	if len(changes) == 0 || len(number) < len(processes) {
-		return judge.Untold("%d holders of the lease were seen, and the names of %d controllers", len(changes), len(number)), nil
+		return judge.Inconclusivef("%d holders of the lease were seen, and the names of %d controllers", len(changes), len(number)), nil
 	}
 	var held []string
 	for _, p := range changes {
@@ -125,42 +125,42 @@ func (c leaders) Eval(set *series.Set) (judge.Finding, error) {
 	f := judge.Finding{Status: judge.Held, Observed: strings.Join(held, " → "), Samples: len(changes)}
 	for _, g := range set.GapsOf(holder.Resources, in) {
 		if !g.Lossless {
-			return judge.Untold("the %s was cut from %s to %s, which could hide a leader", g.Source(), g.From, g.To), nil
+			return judge.Inconclusivef("the %s was cut from %s to %s, which could hide a leader", g.Source(), g.From, g.To), nil
 		}
 	}
 	if f.Observed != c.Predicted() {
-		return broken(f, changes[len(changes)-1], "the lease was held by %s", f.Observed), nil
+		return markBroken(f, changes[len(changes)-1], "the lease was held by %s", f.Observed), nil
 	}
 	return f, nil
 }
 
 // leaderGapCheck checks the time without a leader.
-type interregnum struct{ end string }
+type leaderGapCheck struct{ end string }
 
 // The gap is shortest if the old controller stops just before renewing its Lease. It is longest if
 // the old controller has just renewed, and the new one both observes that late and retries late.
 const (
-	least = leaseDuration - renewEvery - slow
-	most  = leaseDuration + 2*retryMost + slow
+	minLeaderGap = leaseDuration - renewEvery - requestSlack
+	maxLeaderGap = leaseDuration + 2*maxRetryInterval + requestSlack
 )
 
-func (interregnum) Predicted() string {
-	return fmt.Sprintf("%.1f s to %.1f s", least.Seconds(), most.Seconds())
+func (leaderGapCheck) Predicted() string {
+	return fmt.Sprintf("%.1f s to %.1f s", minLeaderGap.Seconds(), maxLeaderGap.Seconds())
 }
-func (interregnum) Series() []string { return []string{seriesLeads(2)} }
+func (leaderGapCheck) Series() []string { return []string{seriesLeads(2)} }
 
-func (c interregnum) Eval(set *series.Set) (judge.Finding, error) {
+func (c leaderGapCheck) Eval(set *series.Set) (judge.Finding, error) {
 	leads, err := set.Get(seriesLeads(2))
 	if err != nil {
 		return judge.Finding{}, err
 	}
 	step := set.Step(c.end)
 	if step == nil || !step.Ended {
-		return judge.Untold("the script did not reach the end of %q", c.end), nil
+		return judge.Inconclusivef("the script did not reach the end of %q", c.end), nil
 	}
 	if len(leads.Points) == 0 {
 		if quiet := set.Step(stepQuiet); quiet == nil || !quiet.Ended {
-			return judge.Untold("the script did not reach the end of %q", stepQuiet), nil
+			return judge.Inconclusivef("the script did not reach the end of %q", stepQuiet), nil
 		}
 		return judge.Finding{Status: judge.Broken, Observed: "never", Samples: 1, Why: "the other version never said that it leads"}, nil
 	}
@@ -169,28 +169,28 @@ func (c interregnum) Eval(set *series.Set) (judge.Finding, error) {
 	f := judge.Finding{Status: judge.Held, Observed: fmt.Sprintf("%.1f s", took.Seconds()), Samples: 2}
 	at := p.T
 	f.At = &at
-	if took < least || took > most {
-		return broken(f, p, "it took %.3f s", took.Seconds()), nil
+	if took < minLeaderGap || took > maxLeaderGap {
+		return markBroken(f, p, "it took %.3f s", took.Seconds()), nil
 	}
 	return f, nil
 }
 
 // leaderWritesCheck checks that each controller writes only while it is the leader.
-type writers struct {
+type leaderWritesCheck struct {
 	in  series.Window
 	end string
 }
 
-func (writers) Predicted() string { return "all by the leader" }
-func (writers) Series() []string {
+func (leaderWritesCheck) Predicted() string { return "all by the leader" }
+func (leaderWritesCheck) Series() []string {
 	return []string{seriesWrote(1), seriesWrote(2), seriesLeads(1), seriesLeads(2)}
 }
 
-func (c writers) Eval(set *series.Set) (judge.Finding, error) {
+func (c leaderWritesCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.Resolve(c.in)
 	end := set.Step(c.end)
 	if !ok || end == nil || !end.Ended {
-		return judge.Untold("the script did not run from step %q to the end of step %q", c.in.From, c.in.To), nil
+		return judge.Inconclusivef("the script did not run from step %q to the end of step %q", c.in.From, c.in.To), nil
 	}
 	total, texts := 0, []string{}
 	for _, n := range processes {
@@ -204,7 +204,7 @@ func (c writers) Eval(set *series.Set) (judge.Finding, error) {
 		}
 		points := wrote.Changes(in)
 		if len(points) == 0 || len(leads.Points) == 0 {
-			return judge.Untold("controller %d said %d times that it leads, and %d times that it wrote", n, len(leads.Points), len(points)), nil
+			return judge.Inconclusivef("controller %d said %d times that it leads, and %d times that it wrote", n, len(leads.Points), len(points)), nil
 		}
 		lead := series.Interval{From: leads.Points[0].T, To: in.To}
 		if n == 1 {
@@ -215,7 +215,7 @@ func (c writers) Eval(set *series.Set) (judge.Finding, error) {
 		for _, p := range points {
 			if !lead.Contains(p.T) {
 				f := judge.Finding{Observed: strings.Join(texts, ", "), Samples: total}
-				return broken(f, p, "controller %d wrote while it did not lead: %s", n, p.Value.Text), nil
+				return markBroken(f, p, "controller %d wrote while it did not lead: %s", n, p.Value.Text), nil
 			}
 		}
 	}

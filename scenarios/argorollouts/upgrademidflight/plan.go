@@ -13,87 +13,89 @@ import (
 
 // Plan simulates the update with the old release's rules up to the upgrade, and with the new
 // release's rules after it.
-func (p *Params) Plan(runner.Setting) *runner.Plan {
+func (p *Params) Plan(runner.Environment) *runner.RolloutPlan {
 	from, _ := rollouts.RulesFor(scenario.ModelVersion(p.From))
 	to, _ := rollouts.RulesFor(scenario.ModelVersion(p.To))
 	// Use the upgrade-noop model to find the upgrade's effect on a Rollout with an update in
 	// progress.
-	_, cause := rollouts.NewLife(rollouts.Member{Updated: true, Pauses: true, Paused: true, BareAnalysis: p.When == Analysing}, from.Group).Change(to.Group)
+	_, cause := rollouts.NewUpgradeHistory(rollouts.UpgradeTraits{Updated: true, Pauses: true, Paused: true, BareAnalysis: p.When == WhenAnalysing}, from.Group).ChangeVersion(to.Group)
 	c := p.setUp(from)
-	last, next := p.begin(c)
-	p.suits(c)
+	last, next := p.advanceToUpgrade(c)
+	p.checkUpgradePoint(c)
 	if p.Election {
-		c.Turn(p.stepStart())
+		c.AddPhase(p.stepStart())
 	}
-	p.end(c, last)
-	c.Leg(stepAway)
+	p.addShutdownPhase(c, last)
+	c.StartPhase(stepNoController)
 	if p.Meanwhile {
-		c.Make(next)
+		c.Apply(next)
 	}
-	c.Look()
-	c.Machine.Replace(to)
+	c.EnsurePhaseRecorded()
+	c.Machine.ReplaceController(to)
 	if cause.Effect == rollouts.Restarted {
-		c.Machine.ForgetSteps()
+		c.Machine.InvalidateStepsHash()
 	}
-	c.Turn(p.stepTakes())
+	c.AddPhase(p.stepTakeover())
 	if !p.Meanwhile {
-		watched(c, next)
+		addPendingMove(c, next)
 	}
-	finish(c)
-	return p.Planned(c, func(plan *runner.Plan, out *judge.Prediction) { key{plan, p, cause, from.Group}.ask(out) })
+	finishUpdate(c)
+	return p.BuildPlan(c, func(plan *runner.RolloutPlan, out *judge.Prediction) {
+		upgradePredictor{plan, p, cause, from.Group}.addTo(out)
+	})
 }
 
 // rollbackRevisions is the Rollout's rollbackWindow.revisions in the rolling-back case.
-const window = 3
+const rollbackRevisions = 3
 
 // setUp deploys v1. In the rolling-back case it also promotes v2.
-func (p *Params) setUp(from rollouts.Rules) *canary.Course {
+func (p *Params) setUp(from rollouts.Rules) *canary.Timeline {
 	spec := p.Model(p.AbortDelay)
-	if i := slices.IndexFunc(spec.Steps, func(s rollouts.Step) bool { return s.Pause != nil && s.Pause.Indefinite }); i >= 0 && p.When == Analysing {
+	if i := slices.IndexFunc(spec.Steps, func(s rollouts.CanaryStep) bool { return s.Pause != nil && s.Pause.Indefinite }); i >= 0 && p.When == WhenAnalysing {
 		spec.Steps[i] = rollouts.AnalysisStep()
 	}
-	if p.When != RollingBack {
-		return canary.NewCourse(from, spec)
+	if p.When != WhenRollingBack {
+		return canary.NewTimeline(from, spec)
 	}
-	spec.WindowRevisions = window
-	c := canary.NewCourse(from, spec)
-	c.Leg(stepSetUp, rollouts.Deploy(runner.V2), rollouts.Do(rollouts.ActPromoteFull))
-	c.Ramp(stepSetUp, runner.V2, 0)
-	c.Begin()
+	spec.WindowRevisions = rollbackRevisions
+	c := canary.NewTimeline(from, spec)
+	c.StartPhase(stepSetUp, rollouts.Deploy(runner.V2), rollouts.Do(rollouts.ActPromoteFull))
+	c.RampUp(stepSetUp, runner.V2, 0)
+	c.EndSetUp()
 	return c
 }
 
 // advanceToUpgrade simulates the update up to the point where the controller is replaced. last is
 // the move that the old controller is still handling when it stops, if any. next is the move that
 // the update then waits for.
-func (p *Params) begin(c *canary.Course) (last, next rollouts.Move) {
-	switch writes := p.At == AtWrite; p.When {
-	case Scaling:
-		c.Turn(canary.LegUpdate, rollouts.Deploy(runner.V2))
+func (p *Params) advanceToUpgrade(c *canary.Timeline) (last, next rollouts.RolloutMove) {
+	switch writes := p.At == StopAtWrite; p.When {
+	case WhenScaling:
+		c.AddPhase(canary.PhaseUpdate, rollouts.Deploy(runner.V2))
 		if writes { // a promotion would skip a step that is complete but not yet recorded as complete
-			return half(c, runner.V2), next
+			return readyHalf(c, runner.V2), next
 		}
-		return last, half(c, runner.V2)
-	case RollingBack:
-		c.Turn(rollouts.LegRollback, rollouts.Deploy(runner.V1))
+		return last, readyHalf(c, runner.V2)
+	case WhenRollingBack:
+		c.AddPhase(rollouts.TitleRollback, rollouts.Deploy(runner.V1))
 		if writes {
 			return rollouts.Ready(runner.V1, 1), rollouts.Ready(runner.V1, p.Replicas)
 		}
-		return last, half(c, runner.V1)
-	case Aborting:
-		c.Update()
+		return last, readyHalf(c, runner.V1)
+	case WhenAborting:
+		c.UpdateToV2()
 		if writes {
 			return rollouts.Do(rollouts.ActAbort), rollouts.Elapse(p.AbortDelay)
 		}
-		c.Turn("abort", rollouts.Do(rollouts.ActAbort))
-		if c.Machine.Missing(runner.V1) {
-			return last, half(c, runner.V1)
+		c.AddPhase("abort", rollouts.Do(rollouts.ActAbort))
+		if c.Machine.HasUnavailablePods(runner.V1) {
+			return last, readyHalf(c, runner.V1)
 		}
 		seconds, _ := c.Machine.NextDeadline()
 		return last, rollouts.Elapse(seconds)
 	}
-	c.Update()
-	if p.When == Analysing {
+	c.UpdateToV2()
+	if p.When == WhenAnalysing {
 		return last, rollouts.Do(rollouts.ActPass)
 	}
 	return last, rollouts.Do(rollouts.ActPromote)
@@ -101,70 +103,70 @@ func (p *Params) begin(c *canary.Course) (last, next rollouts.Move) {
 
 // readyHalf makes half of a version's unready pods ready, and returns the move that makes the rest
 // ready.
-func half(c *canary.Course, version string) rollouts.Move {
-	rs := c.Set(version)
-	c.Ramp("some of "+version+" becomes ready", version, rs.Available+(rs.Size-rs.Available)/2)
-	return rollouts.Ready(version, c.Set(version).Size)
+func readyHalf(c *canary.Timeline, version string) rollouts.RolloutMove {
+	rs := c.ReplicaSetOf(version)
+	c.RampUp("some of "+version+" becomes ready", version, rs.Available+(rs.Size-rs.Available)/2)
+	return rollouts.Ready(version, c.ReplicaSetOf(version).Size)
 }
 
 // checkUpgradePoint rejects parameters with which the update is not in the state that When requires
 // at the upgrade.
-func (p *Params) suits(c *canary.Course) {
+func (p *Params) checkUpgradePoint(c *canary.Timeline) {
 	s := c.Machine.Status()
-	rs := c.Set(s.Current)
-	c.RefuseIf(p.When != RollingBack && s.FullyPromoted(), "steps", "%s never stops, so the update is over when the controller is replaced; expected a pause without end", p.Steps)
-	c.RefuseIf(p.When == Analysing && !c.Machine.Analysing(), "steps", "with %s and %d replicas the update never gets to its analysis", p.Steps, p.Replicas)
-	c.RefuseIf(p.When == Paused && !s.Paused, "steps", "with %s and %d replicas the update never gets to a pause", p.Steps, p.Replicas)
-	c.RefuseIf((p.When == Scaling || p.When == RollingBack && p.At == AtRest) && (rs.Available == 0 || rs.Available == rs.Size),
+	rs := c.ReplicaSetOf(s.Current)
+	c.RejectIf(p.When != WhenRollingBack && s.FullyPromoted(), "steps", "%s never stops, so the update is over when the controller is replaced; expected a pause without end", p.Steps)
+	c.RejectIf(p.When == WhenAnalysing && !c.Machine.Analysing(), "steps", "with %s and %d replicas the update never gets to its analysis", p.Steps, p.Replicas)
+	c.RejectIf(p.When == WhenPaused && !s.Paused, "steps", "with %s and %d replicas the update never gets to a pause", p.Steps, p.Replicas)
+	c.RejectIf((p.When == WhenScaling || p.When == WhenRollingBack && p.At == StopWhenIdle) && (rs.Available == 0 || rs.Available == rs.Size),
 		"steps", "with %s and %d replicas the first weight wants %d pods, of which there is none to wait for; expected one that wants at least 2", p.Steps, p.Replicas, rs.Size)
-	c.RefuseIf(p.When == Aborting && p.At == AtRest && !s.Abort, "steps", "%s: the abort does not last", p.Steps)
+	c.RejectIf(p.When == WhenAborting && p.At == StopWhenIdle && !s.Abort, "steps", "%s: the abort does not last", p.Steps)
 }
 
 // addShutdownPhase adds the phase in which the old controller stops. If last is a move, the
 // controller stops during the final reconcile for that move, so that reconcile's events are
 // dropped.
-func (p *Params) end(c *canary.Course, last rollouts.Move) {
+func (p *Params) addShutdownPhase(c *canary.Timeline, last rollouts.RolloutMove) {
 	if last.Act != rollouts.ActNone {
-		c.Turn(p.stepEnd(), last)
-		rows := c.Play().Rows
+		c.AddPhase(p.stepEnd(), last)
+		rows := c.Result().Rows
 		rows[len(rows)-1].Events = nil
 	}
-	c.Leg(p.stepEnd(), rollouts.Do(map[string]rollouts.Act{Graceful: rollouts.ActStop, Kill: rollouts.ActKill}[p.How]))
+	c.StartPhase(p.stepEnd(), rollouts.Do(map[string]rollouts.MoveKind{StopGracefully: rollouts.ActStop, StopByKill: rollouts.ActKill}[p.How]))
 }
 
 // addPendingMove applies the move that the update waits for while the new controller is running.
-func watched(c *canary.Course, next rollouts.Move) {
+func addPendingMove(c *canary.Timeline, next rollouts.RolloutMove) {
 	switch {
 	case next.Act == rollouts.ActReady: // the controller sees the pods become ready one by one
-		c.Ramp("the rest of "+next.Version+" becomes ready", next.Version, next.Count)
+		c.RampUp("the rest of "+next.Version+" becomes ready", next.Version, next.Count)
 	case next.Act == rollouts.ActElapse:
-		c.Turn("abort delay", next)
+		c.AddPhase("abort delay", next)
 	// otherwise the update has restarted from its first step
 	case next.Act == rollouts.ActPromote, next.Act == rollouts.ActPass && c.Machine.Analysing():
-		c.Turn(string(next.Act), next)
+		c.AddPhase(string(next.Act), next)
 	}
 }
 
 // maxPhases stops the simulation of an update that makes no progress.
-const mostLegs = 20
+const maxPhases = 20
 
 // finishUpdate makes pods ready, promotes pauses and waits out delays until nothing is pending.
-func finish(c *canary.Course) {
-	for n, suffix := 1, ""; n <= mostLegs; n, suffix = n+1, fmt.Sprintf(", %d", n+1) {
+func finishUpdate(c *canary.Timeline) {
+	for n, suffix := 1, ""; n <= maxPhases; n, suffix = n+1, fmt.Sprintf(", %d", n+1) {
 		_, delayed := c.Machine.NextDeadline()
 		switch s := c.Machine.Status(); {
-		case c.Machine.Missing(runner.V1):
-			c.Heal("v1 becomes whole"+suffix, runner.V1)
-		case c.Machine.Missing(runner.V2):
-			c.Heal("v2 becomes whole"+suffix, runner.V2)
+		case c.Machine.HasUnavailablePods(runner.V1):
+			c.RampUpIfMissing("v1 becomes whole"+suffix, runner.V1)
+		case c.Machine.HasUnavailablePods(runner.V2):
+			c.RampUpIfMissing("v2 becomes whole"+suffix, runner.V2)
 		case s.Abort && delayed && c.Title == "abort delay"+suffix: // the new controller has set its own deadline
-			c.Wait(c.Title + ", again")
+			c.WaitForScaleDown(c.Title + ", again")
 		case s.Abort && delayed:
-			c.Wait("abort delay" + suffix)
+			c.WaitForScaleDown("abort delay" + suffix)
 		case c.Machine.Analysing():
-			c.Turn("analysis passes"+suffix, rollouts.Do(rollouts.ActPass))
+			c.AddPhase("analysis passes"+suffix, rollouts.Do(rollouts.ActPass))
 		case s.Paused:
-			c.Turn("promote the pause"+suffix, rollouts.Do(rollouts.ActPromote))
+			c.AddPhase("promote the pause"+suffix, rollouts.Do(rollouts.ActPromote))
 		default:
 			return
 		}

@@ -29,71 +29,71 @@ func definitions() []series.Definition {
 	}
 	return []series.Definition{
 		number(seriesSets, runner.ReplicaSets), number(seriesAnalyses, runner.AnalysisRuns),
-		runner.OfRollout(seriesRevision, "the Rollout's revision", func(v *series.View) (series.Value, bool) {
+		runner.DefineRolloutSeries(seriesRevision, "the Rollout's revision", func(v *series.View) (series.Value, bool) {
 			return series.Text(v.Metadata.Annotations[runner.RevisionAnnotation]), true
 		}),
-		runner.OfRollout(seriesHash, "status.currentPodHash", func(v *series.View) (series.Value, bool) {
+		runner.DefineRolloutSeries(seriesHash, "status.currentPodHash", func(v *series.View) (series.Value, bool) {
 			return series.Text(v.Status.CurrentPodHash), v.Status.CurrentPodHash != ""
 		}),
 	}
 }
 
 // upgradePredictor builds the claims about the controller upgrade.
-type key struct {
-	*runner.Plan
+type upgradePredictor struct {
+	*runner.RolloutPlan
 	p *Params
 	// cause is the upgrade's effect on the update in progress. from is the old controller's release
 	// group.
-	cause rollouts.Cause
+	cause rollouts.UpgradeOutcome
 	from  rollouts.Group
 }
 
-func (k key) ask(out *judge.Prediction) {
+func (k upgradePredictor) addTo(out *judge.Prediction) {
 	out.Model = fmt.Sprintf("rollouts %s and %s", k.from, k.Rules.Group)
 	for i := range out.Tables {
 		out.Tables[i].Title += fmt.Sprintf("; before its start, that of %s", k.from)
 	}
-	out.Claims, out.Definitions = append(k.change(), out.Claims...), append(out.Definitions, definitions()...)
+	out.Claims, out.Definitions = append(k.takeoverClaims(), out.Claims...), append(out.Definitions, definitions()...)
 	if k.p.Election {
 		out.Definitions = append(out.Definitions, electionDefinitions()...)
 	}
 }
 
 // takeoverClaims claims that the new controller starts, keeps running and continues the update.
-func (k key) change() []judge.Claim {
+func (k upgradePredictor) takeoverClaims() []judge.Claim {
 	tag := " (" + scenario.ModelVersion(k.p.To) + ")"
 	program := []string{"cmd/rollouts-controller/main.go" + tag}
-	takes, _ := k.Leg(k.p.stepTakes())
+	takes, _ := k.PhaseByTitle(k.p.stepTakeover())
 	after := series.Window{From: k.p.stepStart(), To: stepQuiet}
 	out := []judge.Claim{
-		{ID: "starts", Sentence: k.starts(), Basis: program, Check: judge.Done{Step: k.p.stepStart()}},
-		{ID: "lives", Sentence: "it runs until the end", Basis: program, Check: judge.Done{Step: stepQuiet}},
+		{ID: "starts", Sentence: k.startDescription(), Basis: program, Check: judge.StepSucceeded{Step: k.p.stepStart()}},
+		{ID: "lives", Sentence: "it runs until the end", Basis: program, Check: judge.StepSucceeded{Step: stepQuiet}},
 		{
 			ID: "nobody-writes", Sentence: "while no controller runs, nothing that a controller writes is written", Basis: []string{"formula: nobody else writes weights, selectors and sizes"},
-			Check: judge.Quiet{Of: k.writtenByControllers(), For: k.p.Away.Std(), Away: argorollouts.Name, Window: series.Window{From: stepAway, To: stepAway}},
+			Check: judge.Quiet{Of: k.writtenByControllers(), For: k.p.Downtime.Std(), AbsentComponent: argorollouts.Name, Window: series.Window{From: stepNoController, To: stepNoController}},
 		},
-		k.Indices(),
-		k.Aborts("abort-status"),
+		k.StepIndexClaim(),
+		k.AbortStatusClaim("abort-status"),
 		{
-			ID: "revisions", Sentence: "with it comes no revision, no ReplicaSet and no other hash", Basis: k.unchanged(),
+			ID: "revisions", Sentence: "with it comes no revision, no ReplicaSet and no other hash", Basis: k.sourceRefs(),
 			Check: judge.Quiet{Of: []string{seriesRevision, seriesSets, seriesHash}, For: k.p.Quiet.Std(), Window: after},
 		},
 	}
-	if k.p.At == AtRest { // otherwise it is unknown how much of its last reconcile the old controller completed
-		out = append(out, judge.Claim{ID: "goes-on", Sentence: k.goesOn(), Basis: k.unchanged(), Check: k.In(takes.Trace, runner.During(takes.Title), runner.Index)})
+	if k.p.At == StopWhenIdle { // otherwise it is unknown how much of its last reconcile the old controller completed
+		out = append(out, judge.Claim{ID: "goes-on", Sentence: k.resumeDescription(), Basis: k.sourceRefs(), Check: k.SequenceCheck(takes.Trace, runner.StepWindow(takes.Title), runner.SeriesStepIndex)})
 	}
-	if k.p.When == Analysing {
-		out = append(out, k.analyses())
+	if k.p.When == WhenAnalysing {
+		out = append(out, k.analysisCountClaim())
 	}
 	if k.p.Election {
-		out = append(out, k.election()...)
+		out = append(out, k.electionClaims()...)
 	}
 	return out
 }
 
 // startDescription returns the text of the claim about the new controller's start. With leader
 // election, the new controller does no work at that point.
-func (k key) starts() string {
+func (k upgradePredictor) startDescription() string {
 	if k.p.Election {
 		return "the version that takes over starts, beside the first one"
 	}
@@ -102,29 +102,29 @@ func (k key) starts() string {
 
 // analysisCountClaim claims the number of AnalysisRuns. A running analysis continues, and an update
 // that restarts creates a second one.
-func (k key) analyses() judge.Claim {
+func (k upgradePredictor) analysisCountClaim() judge.Claim {
 	want := 1
 	if k.cause.Effect == rollouts.Restarted {
 		want++
 	}
 	return judge.Claim{
-		ID: "analyses", Sentence: "how many analyses the step had in the end", Basis: k.unchanged(),
-		Check: judge.Final{Of: seriesAnalyses, Want: series.Number(float64(want)), Window: k.Drilled()},
+		ID: "analyses", Sentence: "how many analyses the step had in the end", Basis: k.sourceRefs(),
+		Check: judge.Final{Of: seriesAnalyses, Want: series.Number(float64(want)), Window: k.DrillWindow()},
 	}
 }
 
 // writtenByControllers returns the names of the series that only a controller changes.
-func (k key) writtenByControllers() []string {
-	out := []string{runner.Size(runner.V1), runner.Size(runner.V2), runner.Index}
-	if leg, _ := k.Leg(stepAway); leg.Move().Act == rollouts.ActPromote { // the promote command itself writes the Rollout
-		return append(out, canary.Written(k.Plan)...)
+func (k upgradePredictor) writtenByControllers() []string {
+	out := []string{runner.SizeSeries(runner.V1), runner.SizeSeries(runner.V2), runner.SeriesStepIndex}
+	if phase, _ := k.PhaseByTitle(stepNoController); phase.FirstMove().Act == rollouts.ActPromote { // the promote command itself writes the Rollout
+		return append(out, canary.WriteSeries(k.RolloutPlan)...)
 	}
-	return append(out, canary.Written(k.Plan, runner.Rollouts)...)
+	return append(out, canary.WriteSeries(k.RolloutPlan, runner.Rollouts)...)
 }
 
 // resumeDescription returns the text of the claim about whether the new controller resumes or
 // restarts the steps.
-func (k key) goesOn() string {
+func (k upgradePredictor) resumeDescription() string {
 	if k.cause.Effect == rollouts.Restarted {
 		return "the version that takes over begins again with the first step: " + k.cause.Why
 	}
@@ -133,7 +133,7 @@ func (k key) goesOn() string {
 
 // sourceRefs returns the source locations in both releases that decide whether the new controller
 // recognizes the existing ReplicaSet and step.
-func (k key) unchanged() []string {
+func (k upgradePredictor) sourceRefs() []string {
 	var out []string
 	for _, b := range k.cause.Basis {
 		out = append(out, b.String())

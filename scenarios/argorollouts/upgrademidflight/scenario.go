@@ -22,7 +22,7 @@ type Params struct {
 	At        string            `json:"at" enum:"rest,write" doc:"the first version ends when it is at rest there, or as soon as the weight that it writes next is seen, in the middle of its pass"`
 	How       string            `json:"how" enum:"graceful,kill" doc:"how the first version ends: it is asked to (SIGTERM), or killed (SIGKILL)"`
 	Meanwhile bool              `json:"meanwhile" doc:"what the update waits for comes while no controller runs; otherwise once the other version does"`
-	Away      scenario.Duration `json:"away" min:"1s" max:"1m" doc:"how long no controller runs, at the least"`
+	Downtime  scenario.Duration `json:"away" min:"1s" max:"1m" doc:"how long no controller runs, at the least"`
 	Election  bool              `json:"election" doc:"the other version is started beside the first one, as a rolling update of the controller does, and works once it has the lease of the leader"`
 	canary.Params
 	AbortDelay int `json:"abortScaleDownDelaySeconds" min:"-1" max:"60" unset:"-1" doc:"how long an aborted canary is kept; -1 leaves it unset (30 s, and with dynamicStableScale none)"`
@@ -30,32 +30,32 @@ type Params struct {
 
 // Values of Params.When.
 const (
-	Paused      = "paused"
-	Scaling     = "scaling"
-	Analysing   = "analysing"
-	Aborting    = "aborting"
-	RollingBack = "rolling-back"
+	WhenPaused      = "paused"
+	WhenScaling     = "scaling"
+	WhenAnalysing   = "analysing"
+	WhenAborting    = "aborting"
+	WhenRollingBack = "rolling-back"
 )
 
 // Values of Params.At.
 const (
-	AtRest  = "rest"
-	AtWrite = "write"
+	StopWhenIdle = "rest"
+	StopAtWrite  = "write"
 )
 
 // Values of Params.How.
 const (
-	Graceful = "graceful"
-	Kill     = "kill"
+	StopGracefully = "graceful"
+	StopByKill     = "kill"
 )
 
 // Scenario implements upgrade-mid-flight.
 type Scenario struct{ canary.Base }
 
 var (
-	_ scenario.Upgrader  = Scenario{}
-	_ scenario.Elector   = Scenario{}
-	_ scenario.Exclusive = Scenario{}
+	_ scenario.Upgrader      = Scenario{}
+	_ scenario.LeaderElector = Scenario{}
+	_ scenario.Exclusive     = Scenario{}
 )
 
 func (Scenario) Name() string { return "upgrade-mid-flight" }
@@ -66,20 +66,20 @@ func (Scenario) Summary() string {
 
 func (Scenario) Defaults() any {
 	p := &Params{
-		From: "v1.8.3", To: "v1.9.2", When: Paused, At: AtRest, How: Graceful, Meanwhile: true, Away: scenario.Duration(3 * time.Second),
+		From: "v1.8.3", To: "v1.9.2", When: WhenPaused, At: StopWhenIdle, How: StopGracefully, Meanwhile: true, Downtime: scenario.Duration(3 * time.Second),
 		Params: canary.DefaultParams(), AbortDelay: 15,
 	}
-	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(30), rolloutspec.Forever(), rolloutspec.SetWeight(60), rolloutspec.SetWeight(100)}
+	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(30), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(60), rolloutspec.SetWeight(100)}
 	return p
 }
 
 // Releases returns the old and the new controller release. They are the same for a restart.
 func (Scenario) Releases(params any) map[string][]string {
 	p := params.(*Params)
-	return scenario.Succession(p.From, p.To)
+	return scenario.RolloutsUpgradePath(p.From, p.To)
 }
 
-func (Scenario) Elects(params any) bool { return params.(*Params).Election }
+func (Scenario) UsesLeaderElection(params any) bool { return params.(*Params).Election }
 
 // Exclusive reports whether the run needs its own cluster. It does with leader election, because
 // the Lease is outside the run's namespace.
@@ -87,52 +87,52 @@ func (Scenario) Exclusive(params any) bool { return params.(*Params).Election }
 
 // Check validates the parameters. It rejects at: write for cases in which no weight is about to be
 // written.
-func (p *Params) Check(on runner.Setting) error {
+func (p *Params) Check(on runner.Environment) error {
 	switch err := cmp.Or(scenario.CheckRelease("from", p.From), scenario.CheckRelease("to", p.To), p.Params.Check(on)); {
 	case err != nil:
 		return err
 	case p.Replicas < 2:
-		return scenario.Refuse("replicas", "expected at least 2: of fewer pods none is missing while another is there")
+		return scenario.NewFieldError("replicas", "expected at least 2: of fewer pods none is missing while another is there")
 	case p.AbortDelay == 0:
-		return scenario.Refuse("abortScaleDownDelaySeconds", "0 is never, so that nothing follows the abort; expected -1 or at least 1")
-	case p.When == RollingBack && p.DynamicStableScale:
-		return scenario.Refuse("dynamicStableScale", "does not go with when: rolling-back here: v2 is scaled down before or after the next pod of v1 is seen")
-	case p.At == AtRest:
+		return scenario.NewFieldError("abortScaleDownDelaySeconds", "0 is never, so that nothing follows the abort; expected -1 or at least 1")
+	case p.When == WhenRollingBack && p.DynamicStableScale:
+		return scenario.NewFieldError("dynamicStableScale", "does not go with when: rolling-back here: v2 is scaled down before or after the next pod of v1 is seen")
+	case p.At == StopWhenIdle:
 		return nil
-	case p.When == Paused || p.When == Analysing:
-		return scenario.Refuse("at", "write does not go with when: %s, after which pods are made before a weight is written", p.When)
+	case p.When == WhenPaused || p.When == WhenAnalysing:
+		return scenario.NewFieldError("at", "write does not go with when: %s, after which pods are made before a weight is written", p.When)
 	case rollouts.Routing(p.Routing) == rollouts.RoutingNone:
-		return scenario.Refuse("at", "write does not go with routing: none, where no weight is written")
-	case p.When == Aborting && (p.DynamicStableScale || p.AbortDelay < 0 || p.Meanwhile):
-		return scenario.Refuse("at", "write and when: aborting go with meanwhile: false, abortScaleDownDelaySeconds and without dynamicStableScale only: the delay begins under the other version")
+		return scenario.NewFieldError("at", "write does not go with routing: none, where no weight is written")
+	case p.When == WhenAborting && (p.DynamicStableScale || p.AbortDelay < 0 || p.Meanwhile):
+		return scenario.NewFieldError("at", "write and when: aborting go with meanwhile: false, abortScaleDownDelaySeconds and without dynamicStableScale only: the delay begins under the other version")
 	}
 	return nil
 }
 
-// Expected returns the estimated duration of the update plus the controller upgrade.
-func (s Scenario) Expected(params any) time.Duration {
+// ExpectedDuration returns the estimated duration of the update plus the controller upgrade.
+func (s Scenario) ExpectedDuration(params any) time.Duration {
 	const change = 10 * time.Second
 	p := params.(*Params)
-	d := s.Base.Expected(p) + change + p.Away.Std()
+	d := s.Base.ExpectedDuration(p) + change + p.Downtime.Std()
 	if p.Election {
-		d += leaseDuration + retryMost
+		d += leaseDuration + maxRetryInterval
 	}
 	return d
 }
 
 // Names of the script steps that upgrade-mid-flight adds.
 const (
-	stepSetUp = "promote v2"
-	stepAway  = "no controller"
-	stepQuiet = runner.StepQuiet
+	stepSetUp        = "promote v2"
+	stepNoController = "no controller"
+	stepQuiet        = runner.StepQuiet
 )
 
 func (p *Params) stepEnd() string {
-	return fmt.Sprintf("%s %s", map[string]string{Graceful: "stop", Kill: "kill"}[p.How], p.From)
+	return fmt.Sprintf("%s %s", map[string]string{StopGracefully: "stop", StopByKill: "kill"}[p.How], p.From)
 }
 
 // stepTakeover returns the name of the step in which the new controller takes over.
-func (p *Params) stepTakes() string {
+func (p *Params) stepTakeover() string {
 	if p.Election {
 		return p.To + " leads"
 	}

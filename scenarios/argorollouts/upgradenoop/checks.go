@@ -11,11 +11,11 @@ import (
 )
 
 // maxListedNames limits how many Rollouts a message names.
-const mostNamed = 10
+const maxListedNames = 10
 
-func named(names []string) string {
-	if len(names) > mostNamed {
-		return strings.Join(names[:mostNamed], ", ") + fmt.Sprintf(" and %d more", len(names)-mostNamed)
+func abbreviateList(names []string) string {
+	if len(names) > maxListedNames {
+		return strings.Join(names[:maxListedNames], ", ") + fmt.Sprintf(" and %d more", len(names)-maxListedNames)
 	}
 	return strings.Join(names, ", ")
 }
@@ -32,17 +32,17 @@ func (t *tally) finding(total int) judge.Finding {
 	f := judge.Finding{Status: judge.Held, Observed: fmt.Sprintf("%d of %d", t.held, total), Samples: t.held + len(t.broken), Objects: t.refs}
 	switch {
 	case len(t.broken) > 0:
-		f.Status, f.Why = judge.Broken, named(t.broken)
+		f.Status, f.Why = judge.Broken, abbreviateList(t.broken)
 	case len(t.unclear) > 0:
-		f.Status, f.Why = judge.Inconclusive, named(t.unclear)
+		f.Status, f.Why = judge.Inconclusive, abbreviateList(t.unclear)
 	case total == 0:
-		return judge.Untold("there is no Rollout")
+		return judge.Inconclusivef("there is no Rollout")
 	}
 	return f
 }
 
 // describeLossyGap describes a watch gap that could hide a change in the interval, or returns "".
-func cut(set *series.Set, in series.Interval) string {
+func describeLossyGap(set *series.Set, in series.Interval) string {
 	for _, g := range set.GapsOf([]string{rolloutResource, setResource, podResource}, in) {
 		if !g.Lossless {
 			return fmt.Sprintf("the %s was cut from %.3f s to %.3f s, which could hide a change", g.Source(), g.From.Seconds(), g.To.Seconds())
@@ -52,12 +52,12 @@ func cut(set *series.Set, in series.Interval) string {
 }
 
 // loadedCheck checks that every manifest was parsed and accepted by the API server.
-type loaded struct{ *key }
+type loadedCheck struct{ *predictor }
 
-func (c loaded) Predicted() string {
+func (c loadedCheck) Predicted() string {
 	n := len(c.Inventory.Problems)
 	for _, m := range c.Inventory.Members {
-		if m.Flawed {
+		if m.Rejected {
 			n++
 		}
 	}
@@ -66,12 +66,12 @@ func (c loaded) Predicted() string {
 	}
 	return "everything"
 }
-func (loaded) Series() []string { return []string{seriesRejected} }
+func (loadedCheck) Series() []string { return []string{seriesRejected} }
 
-func (c loaded) Eval(set *series.Set) (judge.Finding, error) {
+func (c loadedCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.Resolve(series.Window{From: stepDeploy, To: stepDeploy})
 	if !ok {
-		return judge.Untold("the script did not reach the end of %q", stepDeploy), nil
+		return judge.Inconclusivef("the script did not reach the end of %q", stepDeploy), nil
 	}
 	rejected, err := set.Get(seriesRejected)
 	if err != nil {
@@ -87,7 +87,7 @@ func (c loaded) Eval(set *series.Set) (judge.Finding, error) {
 	if len(texts) == 0 {
 		return judge.Finding{Status: judge.Held, Observed: "everything", Samples: len(c.Inventory.Members)}, nil
 	}
-	f := judge.Untold("%s", named(texts))
+	f := judge.Inconclusivef("%s", abbreviateList(texts))
 	f.Observed, f.Detail = fmt.Sprintf("%d problems", len(texts)), &judge.Table{Title: "Problems of the fleet", Head: []string{"what"}}
 	for _, text := range texts {
 		f.Detail.Rows = append(f.Detail.Rows, []string{text})
@@ -96,60 +96,60 @@ func (c loaded) Eval(set *series.Set) (judge.Finding, error) {
 }
 
 // idleCheck checks that each Rollout is in its expected phase when the old controller stops.
-type still struct{ *key }
+type idleCheck struct{ *predictor }
 
-func (c still) Predicted() string {
-	return fmt.Sprintf("%d of %d", c.tested(), len(c.fates))
+func (c idleCheck) Predicted() string {
+	return fmt.Sprintf("%d of %d", c.tested(), len(c.predictions))
 }
-func (still) Series() []string { return []string{seriesPhase} }
+func (idleCheck) Series() []string { return []string{seriesPhase} }
 
-func (c still) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.Resolve(series.Window{From: c.legs[0].step(stepStop), To: c.legs[0].step(stepStop)})
+func (c idleCheck) Eval(set *series.Set) (judge.Finding, error) {
+	in, ok := set.Resolve(series.Window{From: c.upgrades[0].step(stepStop), To: c.upgrades[0].step(stepStop)})
 	if !ok {
-		return judge.Untold("the script did not reach the end of the first version"), nil
+		return judge.Inconclusivef("the script did not reach the end of the first version"), nil
 	}
-	r, t := newReader(set), &tally{}
-	for _, m := range c.fates {
+	r, t := newRecordingIndex(set), &tally{}
+	for _, m := range c.predictions {
 		phase, _ := r.of(seriesPhase, m.Key()).At(in.From)
 		switch got := phase.Value.Text; {
-		case got == phaseOf(m.Member):
+		case got == expectedPhase(m.InventoryEntry):
 			t.held++
-		case m.doubtful():
-			t.unclear = append(t.unclear, fmt.Sprintf("%s (%s): %s", m.Key(), m.Place, m.Doubt))
+		case m.isUntestable():
+			t.unclear = append(t.unclear, fmt.Sprintf("%s (%s): %s", m.Key(), m.Location, m.UntestableReason))
 		case got == "":
-			t.unclear = append(t.unclear, fmt.Sprintf("%s (%s) is not there", m.Key(), m.Place))
+			t.unclear = append(t.unclear, fmt.Sprintf("%s (%s) is not there", m.Key(), m.Location))
 		default:
-			t.unclear = append(t.unclear, fmt.Sprintf("%s (%s) is %s, expected %s", m.Key(), m.Place, got, phaseOf(m.Member)))
+			t.unclear = append(t.unclear, fmt.Sprintf("%s (%s) is %s, expected %s", m.Key(), m.Location, got, expectedPhase(m.InventoryEntry)))
 		}
 	}
-	return t.finding(len(c.fates)), nil
+	return t.finding(len(c.predictions)), nil
 }
 
-func phaseOf(m Member) string {
-	if m.Paused || m.frozen() {
+func expectedPhase(m InventoryEntry) string {
+	if m.Paused || m.isSpecPaused() {
 		return "Paused"
 	}
 	return "Healthy"
 }
 
 // crdAcceptanceCheck checks that the new CRDs accept every manifest that the old ones accepted.
-type accepted struct {
-	*key
-	leg
+type crdAcceptanceCheck struct {
+	*predictor
+	upgrade
 }
 
-func (c accepted) Predicted() string {
+func (c crdAcceptanceCheck) Predicted() string {
 	if len(c.untested()) > 0 {
 		return "all that can be tested"
 	}
 	return "all"
 }
-func (accepted) Series() []string { return []string{seriesRejected} }
+func (crdAcceptanceCheck) Series() []string { return []string{seriesRejected} }
 
-func (c accepted) Eval(set *series.Set) (judge.Finding, error) {
+func (c crdAcceptanceCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.Resolve(series.Window{From: c.step(stepCRDs), To: c.step(stepAccept)})
 	if !ok {
-		return judge.Untold("the script did not reach the end of %q", c.step(stepAccept)), nil
+		return judge.Inconclusivef("the script did not reach the end of %q", c.step(stepAccept)), nil
 	}
 	s, err := set.Get(seriesRejected)
 	if err != nil {
@@ -162,56 +162,56 @@ func (c accepted) Eval(set *series.Set) (judge.Finding, error) {
 	if len(lines) == 0 {
 		return judge.Finding{Status: judge.Held, Observed: "all", Samples: 1}, nil
 	}
-	return judge.Finding{Status: judge.Broken, Observed: fmt.Sprintf("%d rejected", len(lines)), Why: named(lines), Samples: len(lines)}, nil
+	return judge.Finding{Status: judge.Broken, Observed: fmt.Sprintf("%d rejected", len(lines)), Why: abbreviateList(lines), Samples: len(lines)}, nil
 }
 
 // effectCheck checks that an upgrade has the predicted effect on each of the given Rollouts.
-type members struct {
-	*key
-	of  []course
-	leg int
+type effectCheck struct {
+	*predictor
+	of           []rolloutPrediction
+	upgradeIndex int
 }
 
-func (c members) Predicted() string {
+func (c effectCheck) Predicted() string {
 	if len(c.of) == 1 {
-		return c.of[0].predicted(c.leg)
+		return c.of[0].predicted(c.upgradeIndex)
 	}
-	return predicted(c.of, c.leg)
+	return summarizePredictions(c.of, c.upgradeIndex)
 }
 
-func (members) Series() []string {
-	return append([]string{seriesSet, seriesSetSpec, seriesSetSize, seriesDeadline, seriesPod, seriesRuns, seriesSelector, seriesRoutes, seriesSubsets}, kept...)
+func (effectCheck) Series() []string {
+	return append([]string{seriesSet, seriesSetSpec, seriesSetSize, seriesDeadline, seriesPod, seriesRuns, seriesSelector, seriesRoutes, seriesSubsets}, invariantSeries...)
 }
 
 // Results for a Rollout in addition to the rollouts.Effect values.
 const (
-	untested  = "not tested"
-	otherwise = "otherwise"
+	untested         = "not tested"
+	unexpectedEffect = "otherwise"
 )
 
 // predicted returns the predicted effect of an upgrade on the Rollout.
-func (c course) predicted(leg int) string {
-	if c.doubtful() {
+func (c rolloutPrediction) predicted(upgradeIndex int) string {
+	if c.isUntestable() {
 		return untested
 	}
-	return string(c.legs[leg].Effect)
+	return string(c.effects[upgradeIndex].Effect)
 }
 
 // summarizePredictions counts the predicted effects, as in "20 untouched, 3 redeployed, 1 not
 // tested".
-func predicted(of []course, leg int) string {
+func summarizePredictions(of []rolloutPrediction, upgradeIndex int) string {
 	n := map[string]int{}
 	for _, c := range of {
-		n[c.predicted(leg)]++
+		n[c.predicted(upgradeIndex)]++
 	}
-	return counted(n)
+	return formatCounts(n)
 }
 
-func counted(n map[string]int) string {
+func formatCounts(n map[string]int) string {
 	var out []string
 	for _, what := range []string{
 		string(rollouts.Untouched), string(rollouts.Rewritten), string(rollouts.Restarted), string(rollouts.Redeployed), string(rollouts.Reverted),
-		string(rollouts.Degraded), string(rollouts.Recovered), otherwise, untested,
+		string(rollouts.Degraded), string(rollouts.Recovered), unexpectedEffect, untested,
 	} {
 		if n[what] > 0 {
 			out = append(out, fmt.Sprintf("%d %s", n[what], what))
@@ -220,12 +220,12 @@ func counted(n map[string]int) string {
 	return strings.Join(out, ", ")
 }
 
-func (c members) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.Resolve(c.window(c.legs[c.leg]))
+func (c effectCheck) Eval(set *series.Set) (judge.Finding, error) {
+	in, ok := set.Resolve(c.window(c.upgrades[c.upgradeIndex]))
 	if !ok {
-		return judge.Untold("the script did not reach the end of %q", c.legs[c.leg].step(stepWatch)), nil
+		return judge.Inconclusivef("the script did not reach the end of %q", c.upgrades[c.upgradeIndex].step(stepWatch)), nil
 	}
-	r, t := newReader(set), &tally{}
+	r, t := newRecordingIndex(set), &tally{}
 	last := ""
 	for _, m := range c.of {
 		_, last = c.judge(set, r, m, in, t)
@@ -239,18 +239,18 @@ func (c members) Eval(set *series.Set) (judge.Finding, error) {
 
 // judge compares one Rollout with its prediction and adds the result to t. It returns the result
 // and a description of what was observed.
-func (c members) judge(set *series.Set, r *reader, m course, in series.Interval, t *tally) (found, saw string) {
-	want := m.legs[c.leg]
-	got := r.observe(m.Member, in)
-	gap := cut(set, in)
+func (c effectCheck) judge(set *series.Set, r *recordingIndex, m rolloutPrediction, in series.Interval, t *tally) (found, observed string) {
+	want := m.effects[c.upgradeIndex]
+	got := r.observe(m.InventoryEntry, in)
+	gap := describeLossyGap(set, in)
 	switch {
-	case m.doubtful():
-		t.unclear = append(t.unclear, fmt.Sprintf("%s (%s): %s", m.Key(), m.Place, m.Doubt))
+	case m.isUntestable():
+		t.unclear = append(t.unclear, fmt.Sprintf("%s (%s): %s", m.Key(), m.Location, m.UntestableReason))
 		return untested, untested
-	case !got.known:
-		t.unclear = append(t.unclear, fmt.Sprintf("%s (%s) is not there", m.Key(), m.Place))
+	case !got.existed:
+		t.unclear = append(t.unclear, fmt.Sprintf("%s (%s) is not there", m.Key(), m.Location))
 		return untested, "is not there"
-	case got.is(want.Effect) && gap == "":
+	case got.matches(want.Effect) && gap == "":
 		t.held++
 		if want.Effect == rollouts.Untouched {
 			return string(want.Effect), got.String()
@@ -260,34 +260,34 @@ func (c members) judge(set *series.Set, r *reader, m course, in series.Interval,
 		t.unclear = append(t.unclear, m.Key()+": "+gap)
 		return untested, got.String()
 	}
-	t.broken = append(t.broken, fmt.Sprintf("%s (%s) was predicted to be %s: %s", m.Key(), m.Place, want.Effect, got))
+	t.broken = append(t.broken, fmt.Sprintf("%s (%s) was predicted to be %s: %s", m.Key(), m.Location, want.Effect, got))
 	t.refs = append(t.refs, got.refs...)
-	return otherwise, got.String()
+	return unexpectedEffect, got.String()
 }
 
 // summaryCheck checks all Rollouts together. Its finding has a table of those that were affected or
 // could not be tested.
-type whole struct {
-	*key
-	leg int
+type summaryCheck struct {
+	*predictor
+	upgradeIndex int
 }
 
-func (c whole) Predicted() string { return predicted(c.fates, c.leg) }
-func (whole) Series() []string    { return members{}.Series() }
+func (c summaryCheck) Predicted() string { return summarizePredictions(c.predictions, c.upgradeIndex) }
+func (summaryCheck) Series() []string    { return effectCheck{}.Series() }
 
-func (c whole) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.Resolve(c.window(c.legs[c.leg]))
+func (c summaryCheck) Eval(set *series.Set) (judge.Finding, error) {
+	in, ok := set.Resolve(c.window(c.upgrades[c.upgradeIndex]))
 	if !ok {
-		return judge.Untold("the script did not reach the end of %q", c.legs[c.leg].step(stepWatch)), nil
+		return judge.Inconclusivef("the script did not reach the end of %q", c.upgrades[c.upgradeIndex].step(stepWatch)), nil
 	}
-	r, t, n := newReader(set), &tally{}, map[string]int{}
-	every := members{c.key, c.fates, c.leg}
+	r, t, n := newRecordingIndex(set), &tally{}, map[string]int{}
+	every := effectCheck{c.predictor, c.predictions, c.upgradeIndex}
 	detail := &judge.Table{Head: []string{"rollout", "features", "predicted", "observed", "why", "what to do"}}
 	var unclear [][]string // listed after the affected Rollouts
-	for _, m := range c.fates {
-		found, saw := every.judge(set, r, m, in, t)
+	for _, m := range c.predictions {
+		found, observed := every.judge(set, r, m, in, t)
 		n[found]++
-		row := []string{m.Key(), strings.Join(m.Features, ", "), m.predicted(c.leg), saw, cmp.Or(m.Doubt, m.legs[c.leg].Why), m.advice(c.leg)}
+		row := []string{m.Key(), strings.Join(m.Features, ", "), m.predicted(c.upgradeIndex), observed, cmp.Or(m.UntestableReason, m.effects[c.upgradeIndex].Why), m.advice(c.upgradeIndex)}
 		switch found {
 		case string(rollouts.Untouched):
 		case untested:
@@ -297,37 +297,37 @@ func (c whole) Eval(set *series.Set) (judge.Finding, error) {
 		}
 	}
 	detail.Rows = append(detail.Rows, unclear...)
-	f := t.finding(len(c.fates))
-	f.Observed = counted(n)
-	detail.Title = fmt.Sprintf("Rollouts, %s: %s", c.legs[c.leg].step("by"), f.Observed)
+	f := t.finding(len(c.predictions))
+	f.Observed = formatCounts(n)
+	detail.Title = fmt.Sprintf("Rollouts, %s: %s", c.upgrades[c.upgradeIndex].step("by"), f.Observed)
 	f.Detail = detail
 	return f, nil
 }
 
 // writeCountCheck checks that the controller does not repeatedly write unaffected Rollouts.
-type writes struct {
-	*key
-	leg int
+type writeCountCheck struct {
+	*predictor
+	upgradeIndex int
 }
 
-func (writes) Predicted() string { return fmt.Sprintf("at most %d", mostWrites) }
-func (writes) Series() []string  { return []string{seriesWrites} }
+func (writeCountCheck) Predicted() string { return fmt.Sprintf("at most %d", maxIdleWrites) }
+func (writeCountCheck) Series() []string  { return []string{seriesWrites} }
 
-func (c writes) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.Resolve(c.window(c.legs[c.leg]))
+func (c writeCountCheck) Eval(set *series.Set) (judge.Finding, error) {
+	in, ok := set.Resolve(c.window(c.upgrades[c.upgradeIndex]))
 	if !ok {
-		return judge.Untold("the script did not reach the end of %q", c.legs[c.leg].step(stepWatch)), nil
+		return judge.Inconclusivef("the script did not reach the end of %q", c.upgrades[c.upgradeIndex].step(stepWatch)), nil
 	}
-	r, t := newReader(set), &tally{}
-	most, total := 0, 0
-	for _, m := range c.fates {
-		got := r.observe(m.Member, in)
-		if m.doubtful() || !got.known || got.touched() {
+	r, t := newRecordingIndex(set), &tally{}
+	maxWrites, total := 0, 0
+	for _, m := range c.predictions {
+		got := r.observe(m.InventoryEntry, in)
+		if m.isUntestable() || !got.existed || got.touched() {
 			continue
 		}
 		total++
-		most = max(most, got.writes)
-		if got.writes > mostWrites {
+		maxWrites = max(maxWrites, got.writes)
+		if got.writes > maxIdleWrites {
 			t.broken = append(t.broken, fmt.Sprintf("%s was written %d times", m.Key(), got.writes))
 			continue
 		}
@@ -335,7 +335,7 @@ func (c writes) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	f := t.finding(total)
 	if f.Status != judge.Inconclusive {
-		f.Observed = fmt.Sprintf("at most %d", most)
+		f.Observed = fmt.Sprintf("at most %d", maxWrites)
 	}
 	return f, nil
 }

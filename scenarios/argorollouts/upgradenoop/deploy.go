@@ -20,46 +20,46 @@ import (
 
 // deploy creates all objects under the old controller. It records those that the API server rejects
 // and waits for the other Rollouts to become Healthy.
-func (s *script) deploy(ctx context.Context) error {
-	err := bulkapply.Create(ctx, s.st, slices.Concat(s.fleet.Others, s.fleet.Rollouts))
+func (s *upgradeScript) deploy(ctx context.Context) error {
+	err := bulkapply.Create(ctx, s.st, slices.Concat(s.manifests.Dependencies, s.manifests.Rollouts))
 	if err != nil {
 		return err
 	}
-	return s.await(ctx, "every Rollout Healthy", s.members, func(_ Member, v *series.View) bool {
+	return s.await(ctx, "every Rollout Healthy", s.members, func(_ InventoryEntry, v *series.View) bool {
 		return v.Status.Phase == string(v1alpha1.RolloutPhaseHealthy) || v.Spec.Paused
 	}, nil)
 }
 
 // update changes the pod template of every Rollout that should be updated, and promotes those that
 // should not stay paused.
-func (s *script) update(ctx context.Context) error {
+func (s *upgradeScript) update(ctx context.Context) error {
 	const change = `{"spec":{"template":{"metadata":{"annotations":{"reckon.dev/revision":"2"}}}}}`
 	before := s.states.all(s.st.Recorder)
-	for i, ro := range s.fleet.Rollouts {
+	for i, ro := range s.manifests.Rollouts {
 		m := s.members[i]
-		if !m.Updated || m.Doubt != "" || !s.there(m) { // an untestable Rollout's workloadRef may not exist
+		if !m.Updated || m.UntestableReason != "" || !s.exists(m) { // an untestable Rollout's workloadRef may not exist
 			continue
 		}
 		version, kind, name := ro.GetAPIVersion(), "Rollout", m.Name
-		if ref := manifest.Mapping(ro.Object, "spec", "workloadRef"); ref != nil {
-			version, kind, name = manifest.Text(ref, "apiVersion"), manifest.Text(ref, "kind"), manifest.Text(ref, "name")
+		if ref := manifest.MapAt(ro.Object, "spec", "workloadRef"); ref != nil {
+			version, kind, name = manifest.StringAt(ref, "apiVersion"), manifest.StringAt(ref, "kind"), manifest.StringAt(ref, "name")
 		}
 		if err := s.patch(ctx, version, kind, m.Namespace, name, types.MergePatchType, change); err != nil {
 			return err
 		}
 	}
-	updated := func(m Member) bool { return m.Updated }
-	promote := s.promotion(ctx)
-	return s.await(ctx, "every Rollout promoted or paused", s.chosen(updated), func(m Member, v *series.View) bool {
+	updated := func(m InventoryEntry) bool { return m.Updated }
+	promote := s.newPromoter(ctx)
+	return s.await(ctx, "every Rollout promoted or paused", s.filterMembers(updated), func(m InventoryEntry, v *series.View) bool {
 		was := before[m.Key()]
-		if !noticed(&was, v) {
+		if !updateStarted(&was, v) {
 			return false
 		}
 		if m.Paused {
-			return v.Status.Phase == string(v1alpha1.RolloutPhasePaused) && s.untimed(m, v)
+			return v.Status.Phase == string(v1alpha1.RolloutPhasePaused) && s.atIndefinitePause(m, v)
 		}
-		return healthy(v)
-	}, func(m Member, v *series.View) error {
+		return isHealthy(v)
+	}, func(m InventoryEntry, v *series.View) error {
 		if m.Paused {
 			return nil
 		}
@@ -70,20 +70,20 @@ func (s *script) update(ctx context.Context) error {
 // updateStarted reports whether the controller has started an update. The revision does not show
 // that, because the controller writes it while the status is still Healthy (rollout/sync.go:119 and
 // :741, v1.8.3).
-func noticed(before, now *series.View) bool {
+func updateStarted(before, now *series.View) bool {
 	return now.Status.CurrentPodHash != before.Status.CurrentPodHash
 }
 
 // isHealthy reports whether a Rollout is Healthy and fully promoted.
-func healthy(v *series.View) bool {
+func isHealthy(v *series.View) bool {
 	return v.Status.Phase == string(v1alpha1.RolloutPhaseHealthy) && v.Status.StableRS == v.Status.CurrentPodHash
 }
 
 // newPromoter returns a function that sends promote --full to an updating Rollout, once per pod
 // template hash.
-func (s *script) promotion(ctx context.Context) func(Member, *series.View) error {
+func (s *upgradeScript) newPromoter(ctx context.Context) func(InventoryEntry, *series.View) error {
 	sent := map[string]bool{}
-	return func(m Member, v *series.View) error {
+	return func(m InventoryEntry, v *series.View) error {
 		of := m.Key() + " " + v.Status.CurrentPodHash
 		if v.Status.CurrentPodHash == v.Status.StableRS || sent[of] {
 			return nil
@@ -98,18 +98,18 @@ func (s *script) promotion(ctx context.Context) func(Member, *series.View) error
 }
 
 // atIndefinitePause reports whether a paused Rollout is waiting for a manual promotion.
-func (s *script) untimed(m Member, v *series.View) bool {
+func (s *upgradeScript) atIndefinitePause(m InventoryEntry, v *series.View) bool {
 	i := v.Status.CurrentStepIndex
 	if m.Strategy == "blueGreen" || i == nil {
 		return m.Strategy == "blueGreen"
 	}
 	ro := s.manifest(m)
-	steps := manifest.Items(manifest.Mapping(ro.Object, "spec", "strategy", "canary"), "steps")
-	return *i < len(steps) && steps[*i]["pause"] != nil && manifest.Mapping(steps[*i], "pause")["duration"] == nil
+	steps := manifest.MapsIn(manifest.MapAt(ro.Object, "spec", "strategy", "canary"), "steps")
+	return *i < len(steps) && steps[*i]["pause"] != nil && manifest.MapAt(steps[*i], "pause")["duration"] == nil
 }
 
-func (s *script) manifest(m Member) manifest.Object {
-	for _, ro := range s.fleet.Rollouts {
+func (s *upgradeScript) manifest(m InventoryEntry) manifest.Object {
+	for _, ro := range s.manifests.Rollouts {
 		if ro.GetNamespace() == m.Namespace && ro.GetName() == m.Name {
 			return ro
 		}
@@ -117,18 +117,18 @@ func (s *script) manifest(m Member) manifest.Object {
 	return manifest.Object{}
 }
 
-func (s *script) chosen(choose func(Member) bool) []Member {
-	return slices.DeleteFunc(slices.Clone(s.members), func(m Member) bool { return !choose(m) })
+func (s *upgradeScript) filterMembers(choose func(InventoryEntry) bool) []InventoryEntry {
+	return slices.DeleteFunc(slices.Clone(s.members), func(m InventoryEntry) bool { return !choose(m) })
 }
 
-func (s *script) there(m Member) bool {
+func (s *upgradeScript) exists(m InventoryEntry) bool {
 	_, there := s.states.of(s.st.Recorder, rolloutResource, m.Key())
 	return there
 }
 
 // prepare reapplies manifests and edits ReplicaSets as each Rollout's setup requires.
-func (s *script) prepare(ctx context.Context) error {
-	for i, ro := range s.fleet.Rollouts {
+func (s *upgradeScript) prepare(ctx context.Context) error {
+	for i, ro := range s.manifests.Rollouts {
 		m := s.members[i]
 		if m.Reapplied {
 			if err := s.apply(ctx, ro); err != nil {
@@ -155,7 +155,7 @@ func (s *script) prepare(ctx context.Context) error {
 
 // replicaSets returns the Rollout's current ReplicaSet and an older one. Either is nil if it does
 // not exist.
-func (s *script) replicaSets(m Member) (present, older *recording.Object) {
+func (s *upgradeScript) replicaSets(m InventoryEntry) (present, older *recording.Object) {
 	v, _ := s.states.of(s.st.Recorder, rolloutResource, m.Key())
 	for _, o := range s.st.Recorder.Objects(setResource, m.Namespace) {
 		var set series.View

@@ -16,15 +16,15 @@ type (
 
 // generateManifests returns the built-in Rollouts. Each has a feature that an upgrade may affect,
 // or is a control without that feature.
-func generated() (*manifest.Fleet, error) {
+func generateManifests() (*manifest.Set, error) {
 	g := &generator{}
 	g.canaries()
 	g.blueGreens()
 	g.antiAffinities()
 	g.analyses()
 	g.references()
-	g.strangers()
-	return manifest.Of(g.out, ownNamespace)
+	g.editedReplicaSets()
+	return manifest.NewSet(g.out, defaultNamespace)
 }
 
 type generator struct {
@@ -65,30 +65,30 @@ func with(strategy object, fields object) object {
 
 // rollout adds a Rollout, alternating between two namespaces, and returns its namespace. Objects
 // that it references must be added there.
-func (g *generator) rollout(name, fate string, strategy object, change ...func(spec object)) string {
-	namespace := []string{ownNamespace, otherNamespace}[g.n%2]
+func (g *generator) rollout(name, setup string, strategy object, change ...func(spec object)) string {
+	namespace := []string{defaultNamespace, otherNamespace}[g.n%2]
 	g.n++
 	spec := object{
 		"replicas": int64(replicas), "revisionHistoryLimit": int64(5), "progressDeadlineSeconds": int64(600),
 		"selector": object{"matchLabels": object{"app": name}},
-		"template": object{"metadata": object{"labels": object{"app": name}}, "spec": few()},
+		"template": object{"metadata": object{"labels": object{"app": name}}, "spec": minimalPodSpec()},
 		"strategy": strategy,
 	}
 	for _, c := range change {
 		c(spec)
 	}
-	g.add("argoproj.io/v1alpha1", "Rollout", namespace, name, object{"spec": spec}, fate)
+	g.add("argoproj.io/v1alpha1", "Rollout", namespace, name, object{"spec": spec}, setup)
 	return namespace
 }
 
-func (g *generator) add(version, kind, namespace, name string, content object, fate string) {
+func (g *generator) add(version, kind, namespace, name string, content object, setup string) {
 	o := &unstructured.Unstructured{Object: content}
 	o.SetAPIVersion(version)
 	o.SetKind(kind)
 	o.SetNamespace(namespace)
 	o.SetName(name)
-	if fate != "" {
-		o.SetAnnotations(map[string]string{fateAnnotation: fate})
+	if setup != "" {
+		o.SetAnnotations(map[string]string{setupAnnotation: setup})
 	}
 	g.out = append(g.out, o)
 }
@@ -101,12 +101,12 @@ func (g *generator) service(namespace, name, app string) {
 }
 
 // minimalPodSpec returns a pod spec with a single container.
-func few() object {
+func minimalPodSpec() object {
 	return object{"containers": items{object{"name": "app", "image": "registry.example.com/shop/app:1.0.0"}}}
 }
 
 // addManyFields fills the pod template with fields that the API server defaults, converts or sorts.
-func many(spec object) {
+func addManyFields(spec object) {
 	template := spec["template"].(object)
 	template["metadata"].(object)["annotations"] = object{"prometheus.io/scrape": "true", "prometheus.io/port": "9090"}
 	template["spec"] = object{
@@ -138,29 +138,29 @@ func many(spec object) {
 }
 
 func (g *generator) canaries() {
-	g.rollout("canary", fatePromoted, canary(nil))
-	g.rollout("canary-many-fields", fatePromoted, canary(steps()), many)
-	g.rollout("canary-paused", fatePaused, canary(steps()))
-	g.rollout("canary-paused-many-fields", fatePaused, canary(steps()), many)
-	g.rollout("canary-first", fateFirst, canary(steps()))
+	g.rollout("canary", setupPromoted, canary(nil))
+	g.rollout("canary-many-fields", setupPromoted, canary(steps()), addManyFields)
+	g.rollout("canary-paused", setupPaused, canary(steps()))
+	g.rollout("canary-paused-many-fields", setupPaused, canary(steps()), addManyFields)
+	g.rollout("canary-first", setupFirst, canary(steps()))
 	metadata := object{
 		"canaryMetadata": object{"labels": object{"role": "canary"}, "annotations": object{"example.com/role": "canary"}},
 		"stableMetadata": object{"labels": object{"role": "stable"}},
 	}
-	g.rollout("canary-metadata", fatePromoted, with(canary(steps()), metadata))
-	g.rollout("canary-metadata-paused", fatePaused, with(canary(steps()), metadata))
-	g.istio("istio", fatePromoted)
-	g.istio("istio-paused", fatePaused)
+	g.rollout("canary-metadata", setupPromoted, with(canary(steps()), metadata))
+	g.rollout("canary-metadata-paused", setupPaused, with(canary(steps()), metadata))
+	g.istio("istio", setupPromoted)
+	g.istio("istio-paused", setupPaused)
 }
 
 // istio adds a canary with Istio routing and a managed route.
-func (g *generator) istio(name, fate string) {
+func (g *generator) istio(name, setup string) {
 	header := object{"setHeaderRoute": object{"name": "tester", "match": items{object{"headerName": "x-tester", "headerValue": object{"exact": "yes"}}}}}
 	strategy := with(canary(append(items{weight(25), header}, steps()...)), object{
 		"canaryService": name + "-canary", "stableService": name + "-stable", "scaleDownDelaySeconds": int64(1),
 		"trafficRouting": object{"managedRoutes": items{object{"name": "tester"}}, "istio": object{"virtualService": object{"name": name, "routes": items{"primary"}}}},
 	})
-	namespace := g.rollout(name, fate, strategy)
+	namespace := g.rollout(name, setup, strategy)
 	g.service(namespace, name+"-canary", name)
 	g.service(namespace, name+"-stable", name)
 	route := func(host string, weight int) object {
@@ -172,14 +172,14 @@ func (g *generator) istio(name, fate string) {
 }
 
 func (g *generator) blueGreens() {
-	g.blueGreen("bluegreen", fatePromoted, object{}, few())
-	g.blueGreen("bluegreen-preview", fatePaused, object{"autoPromotionEnabled": false, "previewReplicaCount": int64(1)}, few())
-	g.blueGreen("bluegreen-anti-affinity", fatePromoted, object{"antiAffinity": antiAffinityOf("preferred")}, few())
+	g.blueGreen("bluegreen", setupPromoted, object{}, minimalPodSpec())
+	g.blueGreen("bluegreen-preview", setupPaused, object{"autoPromotionEnabled": false, "previewReplicaCount": int64(1)}, minimalPodSpec())
+	g.blueGreen("bluegreen-anti-affinity", setupPromoted, object{"antiAffinity": antiAffinityOf("preferred")}, minimalPodSpec())
 }
 
-func (g *generator) blueGreen(name, fate string, fields, template object) {
+func (g *generator) blueGreen(name, setup string, fields, template object) {
 	strategy := with(object{"blueGreen": object{"activeService": name + "-active", "previewService": name + "-preview", "scaleDownDelaySeconds": int64(1)}}, fields)
-	namespace := g.rollout(name, fate, strategy, func(spec object) { spec["template"].(object)["spec"] = template })
+	namespace := g.rollout(name, setup, strategy, func(spec object) { spec["template"].(object)["spec"] = template })
 	g.service(namespace, name+"-active", name)
 	g.service(namespace, name+"-preview", name)
 }
@@ -195,13 +195,13 @@ func (g *generator) antiAffinities() {
 	rule := func(kind string, s items) object {
 		return with(canary(s), object{"antiAffinity": antiAffinityOf(kind)})
 	}
-	g.rollout("required", fatePromoted, rule("required", nil))
-	g.rollout("required-paused", fatePaused, rule("required", steps()))
-	g.rollout("preferred", fatePromoted, rule("preferred", nil))
-	g.rollout("preferred-steps", fatePromoted, rule("preferred", steps()))
-	g.rollout("preferred-paused", fatePaused, rule("preferred", steps()))
-	g.rollout("preferred-first", fateFirst, rule("preferred", nil))
-	g.rollout("preferred-beside-own", fatePromoted, rule("preferred", nil), func(spec object) {
+	g.rollout("required", setupPromoted, rule("required", nil))
+	g.rollout("required-paused", setupPaused, rule("required", steps()))
+	g.rollout("preferred", setupPromoted, rule("preferred", nil))
+	g.rollout("preferred-steps", setupPromoted, rule("preferred", steps()))
+	g.rollout("preferred-paused", setupPaused, rule("preferred", steps()))
+	g.rollout("preferred-first", setupFirst, rule("preferred", nil))
+	g.rollout("preferred-beside-own", setupPromoted, rule("preferred", nil), func(spec object) {
 		spec["template"].(object)["spec"].(object)["affinity"] = object{"podAntiAffinity": object{"preferredDuringSchedulingIgnoredDuringExecution": items{object{
 			"weight": int64(1), "podAffinityTerm": object{"topologyKey": "kubernetes.io/hostname", "labelSelector": object{"matchLabels": object{"app": "preferred-beside-own"}}},
 		}}}}
@@ -214,11 +214,11 @@ func (g *generator) analyses() {
 		return canary(steps(object{"analysis": object{"templates": items{object{"templateName": "never"}}}}))
 	}
 	for _, m := range []struct{ name, fate string }{
-		{"analysis", fatePromoted + "," + fateReapplied}, {"analysis-paused", fatePaused}, {"analysis-reapplied", fatePaused + "," + fateReapplied},
+		{"analysis", setupPromoted + "," + setupReapplied}, {"analysis-paused", setupPaused}, {"analysis-reapplied", setupPaused + "," + setupReapplied},
 	} {
 		g.rollout(m.name, m.fate, inline())
 	}
-	for _, namespace := range []string{ownNamespace, otherNamespace} {
+	for _, namespace := range []string{defaultNamespace, otherNamespace} {
 		g.add("argoproj.io/v1alpha1", "AnalysisTemplate", namespace, "never", object{"spec": object{"metrics": items{object{
 			"name": "never", "provider": object{"web": object{"url": "http://127.0.0.1:1/", "jsonPath": "{$.ok}"}}, "successCondition": "result",
 		}}}}, "")
@@ -227,9 +227,9 @@ func (g *generator) analyses() {
 
 // references adds Rollouts that take their template from a Deployment through workloadRef.
 func (g *generator) references() {
-	for _, m := range []struct{ name, fate string }{{"reference", fatePromoted}, {"reference-paused", fatePaused}} {
+	for _, m := range []struct{ name, fate string }{{"reference", setupPromoted}, {"reference-paused", setupPaused}} {
 		var template any
-		namespace := g.rollout(m.name, m.fate, canary(steps()), many, func(spec object) {
+		namespace := g.rollout(m.name, m.fate, canary(steps()), addManyFields, func(spec object) {
 			template = spec["template"]
 			delete(spec, "template")
 			spec["workloadRef"] = object{"apiVersion": "apps/v1", "kind": "Deployment", "name": m.name}
@@ -241,8 +241,8 @@ func (g *generator) references() {
 }
 
 // editedReplicaSets adds Rollouts whose ReplicaSets another client modifies.
-func (g *generator) strangers() {
-	g.rollout("edited", fatePromoted+","+fateEdited, canary(nil))
-	g.rollout("edited-paused", fatePaused+","+fateEdited, canary(steps()))
-	g.rollout("twin", fatePromoted+","+fateTwin, canary(nil))
+func (g *generator) editedReplicaSets() {
+	g.rollout("edited", setupPromoted+","+setupEdited, canary(nil))
+	g.rollout("edited-paused", setupPaused+","+setupEdited, canary(steps()))
+	g.rollout("twin", setupPromoted+","+setupTwin, canary(nil))
 }

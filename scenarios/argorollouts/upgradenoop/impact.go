@@ -6,24 +6,24 @@ import (
 )
 
 // UpgradeImpact is the predicted effect of a controller upgrade on one Rollout.
-type Touch struct {
+type UpgradeImpact struct {
 	Rollout manifest.Object
 	Effect  rollouts.Effect
 	Why     string
 }
 
 // PredictImpacts returns the impact on each valid Rollout in f that the upgrade affects.
-func Touches(f *manifest.Fleet, from, to string) []Touch {
+func PredictImpacts(f *manifest.Set, from, to string) []UpgradeImpact {
 	p := &Params{From: from, To: to}
 	p.Inventory = p.inventory(f)
-	var out []Touch
-	for i, c := range newKey(p).fates {
-		if cause := c.legs[0]; f.Rollouts[i].Flaw == "" && cause.Effect != rollouts.Untouched {
-			out = append(out, Touch{f.Rollouts[i], cause.Effect, cause.Why})
+	var out []UpgradeImpact
+	for i, c := range newPredictor(p).predictions {
+		if cause := c.effects[0]; f.Rollouts[i].InvalidReason == "" && cause.Effect != rollouts.Untouched {
+			out = append(out, UpgradeImpact{f.Rollouts[i], cause.Effect, cause.Why})
 		}
 	}
 	return out
 }
 
 // IsDisruptive reports whether the impact replaces pods or moves traffic.
-func (t Touch) Disturbs() bool { return t.Effect != rollouts.Rewritten }
+func (t UpgradeImpact) IsDisruptive() bool { return t.Effect != rollouts.Rewritten }

@@ -13,8 +13,8 @@ import (
 // Inventory holds the properties of the manifests that the prediction depends on.
 type Inventory struct {
 	// Digest identifies the manifests. A run fails if they changed after planning.
-	Digest  string   `json:"digest"`
-	Members []Member `json:"members"`
+	Digest  string           `json:"digest"`
+	Members []InventoryEntry `json:"members"`
 	// Problems, Unknown and LeftOut describe the documents that are not part of the run.
 	Problems []manifest.Remark `json:"problems,omitempty"`
 	Unknown  []manifest.Remark `json:"unknown,omitempty"`
@@ -22,39 +22,39 @@ type Inventory struct {
 }
 
 // InventoryEntry describes one Rollout.
-type Member struct {
+type InventoryEntry struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
-	Place     string `json:"place"`
+	Location  string `json:"place"`
 	Strategy  string `json:"strategy"`
 	// Features lists the Rollout's notable features, for display.
 	Features []string `json:"features,omitempty"`
 	// Routes lists the Rollout's routing objects as "series/namespace/name".
 	Routes []string `json:"routes,omitempty"`
 	// Autoscaled is set if an HPA scales the Rollout.
-	Scaled bool `json:"scaled,omitempty"`
+	Autoscaled bool `json:"scaled,omitempty"`
 	// UntestableReason explains why the Rollout cannot settle on the drill's cluster. It is "" if
 	// it can.
-	Doubt string `json:"doubt,omitempty"`
+	UntestableReason string `json:"doubt,omitempty"`
 	// Rejected is set if the API server or the controller would reject the Rollout.
 	// UntestableReason explains why.
-	Flawed bool `json:"flawed,omitempty"`
-	rollouts.Member
+	Rejected bool `json:"flawed,omitempty"`
+	rollouts.UpgradeTraits
 }
 
 // Key returns "namespace/name".
-func (m Member) Key() string { return m.Namespace + "/" + m.Name }
+func (m InventoryEntry) Key() string { return m.Namespace + "/" + m.Name }
 
 // inventory builds the Inventory of f.
-func (p *Params) inventory(f *manifest.Fleet) *Inventory {
+func (p *Params) inventory(f *manifest.Set) *Inventory {
 	out := &Inventory{Digest: f.Digest, Problems: f.Problems, Unknown: f.Unknown, LeftOut: len(f.LeftOut)}
 	for _, ro := range f.Rollouts {
-		m := memberOf(ro)
+		m := newInventoryEntry(ro)
 		by := f.Scaler(ro)
-		m.Scaled = by != nil && by.GetKind() == "HorizontalPodAutoscaler" // other autoscaler kinds are not loaded
-		m.Doubt, m.Flawed = doubt(ro), ro.Flaw != ""
-		p.fate(ro).befall(&m)
-		if frozen(ro) {
+		m.Autoscaled = by != nil && by.GetKind() == "HorizontalPodAutoscaler" // other autoscaler kinds are not loaded
+		m.UntestableReason, m.Rejected = untestableReason(ro), ro.InvalidReason != ""
+		p.setupOf(ro).applyTo(&m)
+		if isSpecPaused(ro) {
 			m.Updated, m.Paused = false, false
 		}
 		out.Members = append(out.Members, m)
@@ -64,40 +64,40 @@ func (p *Params) inventory(f *manifest.Fleet) *Inventory {
 
 // isSpecPaused reports whether spec.paused is set, which stops the controller from updating the
 // Rollout.
-func frozen(ro manifest.Object) bool {
-	paused, _ := manifest.Mapping(ro.Object, "spec")["paused"].(bool)
+func isSpecPaused(ro manifest.Object) bool {
+	paused, _ := manifest.MapAt(ro.Object, "spec")["paused"].(bool)
 	return paused
 }
 
 // unsupportedRouters lists the traffic routers whose CRDs the drill's cluster does not have.
-var foreign = []string{"ambassador", "apisix", "appMesh", "plugins", "smi", "traefik"}
+var unsupportedRouters = []string{"ambassador", "apisix", "appMesh", "plugins", "smi", "traefik"}
 
 // untestableReason returns why a Rollout cannot settle on the drill's cluster, or "".
-func doubt(ro manifest.Object) string {
+func untestableReason(ro manifest.Object) string {
 	for _, router := range manifest.Routers(ro) {
-		if ro.Doubt == "" && slices.Contains(foreign, router) {
+		if ro.UnhealthyReason == "" && slices.Contains(unsupportedRouters, router) {
 			return "its traffic router is " + router + ", which is not here"
 		}
 	}
-	return ro.Doubt
+	return ro.UnhealthyReason
 }
 
 // newInventoryEntry builds an entry from a Rollout's manifest.
-func memberOf(ro manifest.Object) Member {
-	m := Member{Namespace: ro.GetNamespace(), Name: ro.GetName(), Place: ro.Place(), Strategy: "canary"}
-	strategy := manifest.Mapping(ro.Object, "spec", "strategy", "canary")
-	if blue := manifest.Mapping(ro.Object, "spec", "strategy", "blueGreen"); blue != nil {
+func newInventoryEntry(ro manifest.Object) InventoryEntry {
+	m := InventoryEntry{Namespace: ro.GetNamespace(), Name: ro.GetName(), Location: ro.Location(), Strategy: "canary"}
+	strategy := manifest.MapAt(ro.Object, "spec", "strategy", "canary")
+	if blue := manifest.MapAt(ro.Object, "spec", "strategy", "blueGreen"); blue != nil {
 		m.Strategy, strategy = "blueGreen", blue
 		auto, set := blue["autoPromotionEnabled"].(bool)
 		m.Pauses = set && !auto && blue["prePromotionAnalysis"] == nil && blue["autoPromotionSeconds"] == nil
 	} else {
-		m.Pauses = comesToPause(strategy)
-		m.BareAnalysis, m.FullName = bare(strategy), fullName(manifest.Mapping(strategy, "trafficRouting", "istio"))
+		m.Pauses = reachesIndefinitePause(strategy)
+		m.BareAnalysis, m.FullName = hasBareAnalysis(strategy), usesFullDNSName(manifest.MapAt(strategy, "trafficRouting", "istio"))
 	}
 	m.AntiAffinity = antiAffinity(strategy)
-	m.OwnPodAntiAffinity = manifest.Mapping(ro.Object, "spec", "template", "spec", "affinity", "podAntiAffinity") != nil
+	m.OwnPodAntiAffinity = manifest.MapAt(ro.Object, "spec", "template", "spec", "affinity", "podAntiAffinity") != nil
 	for _, ref := range manifest.References(ro) {
-		if resource, ok := routing[ref.Kind]; ok {
+		if resource, ok := routingSeries[ref.Kind]; ok {
 			m.Routes = append(m.Routes, resource+"/"+ref.Namespace+"/"+ref.Name)
 		}
 	}
@@ -106,17 +106,17 @@ func memberOf(ro manifest.Object) Member {
 }
 
 // routingSeries maps each kind of routing object to the series that tracks it.
-var routing = map[string]string{"Service": seriesSelector, "VirtualService": seriesRoutes, "DestinationRule": seriesSubsets}
+var routingSeries = map[string]string{"Service": seriesSelector, "VirtualService": seriesRoutes, "DestinationRule": seriesSubsets}
 
-func fullName(istio map[string]any) bool {
-	return slices.ContainsFunc(append(manifest.Items(istio, "virtualServices"), manifest.Mapping(istio, "virtualService")), func(vs map[string]any) bool {
-		parts := strings.Split(manifest.Text(vs, "name"), ".")
+func usesFullDNSName(istio map[string]any) bool {
+	return slices.ContainsFunc(append(manifest.MapsIn(istio, "virtualServices"), manifest.MapAt(istio, "virtualService")), func(vs map[string]any) bool {
+		parts := strings.Split(manifest.StringAt(vs, "name"), ".")
 		return len(parts) > 2 && parts[2] == "svc"
 	})
 }
 
 func antiAffinity(strategy map[string]any) rollouts.AntiAffinity {
-	switch rule := manifest.Mapping(strategy, "antiAffinity"); {
+	switch rule := manifest.MapAt(strategy, "antiAffinity"); {
 	case rule["preferredDuringSchedulingIgnoredDuringExecution"] != nil:
 		return rollouts.AntiAffinityPreferred
 	case rule["requiredDuringSchedulingIgnoredDuringExecution"] != nil:
@@ -130,18 +130,18 @@ const longestPause = 10
 
 // reachesIndefinitePause reports whether an update reaches an indefinite pause before anything else
 // blocks it. An analysis blocks it, because the drill has no metrics provider.
-func comesToPause(canary map[string]any) bool {
+func reachesIndefinitePause(canary map[string]any) bool {
 	if canary["analysis"] != nil {
 		return false
 	}
-	for _, step := range manifest.Items(canary, "steps") {
+	for _, step := range manifest.MapsIn(canary, "steps") {
 		switch _, paused := step["pause"]; {
 		case step["analysis"] != nil || step["experiment"] != nil || step["plugin"] != nil:
 			return false
 		case !paused:
-		case manifest.Mapping(step, "pause")["duration"] == nil:
+		case manifest.MapAt(step, "pause")["duration"] == nil:
 			return true
-		case !brief(manifest.Mapping(step, "pause")["duration"]):
+		case !isShortPause(manifest.MapAt(step, "pause")["duration"]):
 			return false
 		}
 	}
@@ -149,7 +149,7 @@ func comesToPause(canary map[string]any) bool {
 }
 
 // isShortPause reports whether a pause duration is at most longestPause.
-func brief(duration any) bool {
+func isShortPause(duration any) bool {
 	switch d := duration.(type) {
 	case int64:
 		return d <= longestPause
@@ -162,16 +162,16 @@ func brief(duration any) bool {
 
 // hasBareAnalysis reports whether an analysis step differs from the form in which v1.8 writes it
 // back.
-func bare(canary map[string]any) bool {
-	for _, step := range manifest.Items(canary, "steps") {
-		analysis := manifest.Mapping(step, "analysis")
+func hasBareAnalysis(canary map[string]any) bool {
+	for _, step := range manifest.MapsIn(canary, "steps") {
+		analysis := manifest.MapAt(step, "analysis")
 		if analysis == nil {
 			continue
 		}
 		if _, there := analysis["analysisRunMetadata"]; !there {
 			return true
 		}
-		for _, template := range manifest.Items(analysis, "templates") {
+		for _, template := range manifest.MapsIn(analysis, "templates") {
 			if scope, set := template["clusterScope"].(bool); set && !scope {
 				return true
 			}
@@ -181,7 +181,7 @@ func bare(canary map[string]any) bool {
 }
 
 // features lists a Rollout's notable features.
-func features(ro manifest.Object, m Member, strategy map[string]any) []string {
+func features(ro manifest.Object, m InventoryEntry, strategy map[string]any) []string {
 	var out []string
 	add := func(there bool, text string) {
 		if there {
@@ -193,18 +193,18 @@ func features(ro manifest.Object, m Member, strategy map[string]any) []string {
 	for _, router := range manifest.Routers(ro) {
 		add(true, router)
 	}
-	add(manifest.Mapping(strategy, "trafficRouting")["managedRoutes"] != nil, "managed routes")
+	add(manifest.MapAt(strategy, "trafficRouting")["managedRoutes"] != nil, "managed routes")
 	add(strategy["canaryMetadata"] != nil || strategy["previewMetadata"] != nil, "metadata")
 	add(strategy["analysis"] != nil || strategy["prePromotionAnalysis"] != nil || strategy["postPromotionAnalysis"] != nil, "analysis")
 	inline, experiment := false, false
-	for _, step := range manifest.Items(strategy, "steps") {
+	for _, step := range manifest.MapsIn(strategy, "steps") {
 		inline, experiment = inline || step["analysis"] != nil, experiment || step["experiment"] != nil
 	}
 	add(inline, "inline analysis")
 	add(experiment, "experiment")
-	add(manifest.Mapping(ro.Object, "spec", "workloadRef") != nil, "workloadRef")
+	add(manifest.MapAt(ro.Object, "spec", "workloadRef") != nil, "workloadRef")
 	add(strategy["dynamicStableScale"] == true, "dynamicStableScale")
-	add(frozen(ro), "spec.paused")
+	add(isSpecPaused(ro), "spec.paused")
 	return out
 }
 
@@ -219,4 +219,4 @@ func parseSeconds(text string) (float64, error) {
 }
 
 // isSpecPaused reports whether spec.paused is set.
-func (m Member) frozen() bool { return slices.Contains(m.Features, "spec.paused") }
+func (m InventoryEntry) isSpecPaused() bool { return slices.Contains(m.Features, "spec.paused") }

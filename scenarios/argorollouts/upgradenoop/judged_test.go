@@ -20,66 +20,66 @@ import (
 
 // syntheticRecording records one upgrade with three Rollouts, each with one ReplicaSet and one pod.
 // Tests inject events into it.
-type tape struct {
-	facts []recording.Fact
-	now   time.Duration
-	rv    uint64
+type syntheticRecording struct {
+	records []recording.Record
+	now     time.Duration
+	rv      uint64
 }
 
-func (tp *tape) put(f recording.Fact) {
+func (tp *syntheticRecording) put(f recording.Record) {
 	tp.now += time.Millisecond
 	f.T = int64(tp.now)
-	tp.facts = append(tp.facts, f)
+	tp.records = append(tp.records, f)
 }
 
-func (tp *tape) object(change recording.Change, resource, name, body string) {
+func (tp *syntheticRecording) object(change recording.Change, resource, name, body string) {
 	tp.rv++
-	tp.put(recording.Fact{Object: &recording.Object{Change: change, Resource: resource, Namespace: "n", Name: name, RV: tp.rv, Body: json.RawMessage(body)}})
+	tp.put(recording.Record{Object: &recording.Object{Change: change, Resource: resource, Namespace: "n", Name: name, RV: tp.rv, Body: json.RawMessage(body)}})
 }
 
-func (tp *tape) rollout(name, hash string, revision, index int) {
+func (tp *syntheticRecording) rollout(name, hash string, revision, index int) {
 	tp.object(recording.Modified, rolloutResource, name, fmt.Sprintf(
 		`{"metadata":{"name":%q,"namespace":"n","generation":1,"annotations":{%q:"%d"}},"status":{"phase":"Healthy","currentPodHash":%q,"stableRS":%q,"currentStepIndex":%d}}`,
 		name, runner.RevisionAnnotation, revision, hash, hash, index))
 }
 
 // updating records a Rollout that is paused in the middle of an update.
-func (tp *tape) updating(name string) {
+func (tp *syntheticRecording) updating(name string) {
 	tp.object(recording.Modified, rolloutResource, name, fmt.Sprintf(
 		`{"metadata":{"name":%q,"namespace":"n","generation":1,"annotations":{%q:"2"}},"status":{"phase":"Paused","currentPodHash":"b","stableRS":"a","currentStepIndex":2}}`, name, runner.RevisionAnnotation))
 }
 
-func (tp *tape) set(rollout, hash string) {
+func (tp *syntheticRecording) set(rollout, hash string) {
 	tp.object(recording.Added, setResource, rollout+"-"+hash, fmt.Sprintf(
 		`{"metadata":{"name":"%s-%s","namespace":"n","generation":1,"ownerReferences":[{"kind":"Rollout","name":%q,"controller":true}]},"spec":{"replicas":1}}`, rollout, hash, rollout))
 }
 
-func (tp *tape) pod(change recording.Change, rollout, hash string) {
+func (tp *syntheticRecording) pod(change recording.Change, rollout, hash string) {
 	tp.object(change, podResource, rollout+"-"+hash+"-x", fmt.Sprintf(
 		`{"metadata":{"name":"p","namespace":"n","ownerReferences":[{"kind":"ReplicaSet","name":"%s-%s","controller":true}]}}`, rollout, hash))
 }
 
-func (tp *tape) step(name string, failure string, during ...func(*tape)) {
-	tp.put(recording.Fact{Step: &recording.Step{Name: name, Phase: "begin"}})
+func (tp *syntheticRecording) step(name string, failure string, during ...func(*syntheticRecording)) {
+	tp.put(recording.Record{Step: &recording.StepEvent{Name: name, Phase: "begin"}})
 	for _, do := range during {
 		do(tp)
 	}
-	tp.put(recording.Fact{Step: &recording.Step{Name: name, Phase: "end", Error: failure}})
+	tp.put(recording.Record{Step: &recording.StepEvent{Name: name, Phase: "end", Error: failure}})
 }
 
 // events holds what a test injects into a run.
 type events struct {
 	// update runs while the Rollouts are updated, and watch while the new controller is watched.
-	update, watch func(*tape)
+	update, watch func(*syntheticRecording)
 	// scale runs while every Rollout gains a replica. strategy is that of the first Rollout.
-	scale    func(*tape)
+	scale    func(*syntheticRecording)
 	strategy string
 	// redo records the redeployment that is predicted for the Rollout "redone".
-	redo  func(*tape)
+	redo  func(*syntheticRecording)
 	start string // the error of the new controller's start, if any
 }
 
-func redeployed(tp *tape) {
+func redeployed(tp *syntheticRecording) {
 	tp.set("redone", "b")
 	tp.pod(recording.Added, "redone", "b")
 	tp.rollout("redone", "b", 3, 0)
@@ -89,8 +89,8 @@ func redeployed(tp *tape) {
 // verdict builds a recording with the given events and judges it.
 func verdict(t *testing.T, e events) judge.Verdict {
 	t.Helper()
-	nothing := func(*tape) {}
-	for _, f := range []*func(*tape){&e.update, &e.watch, &e.scale} {
+	nothing := func(*syntheticRecording) {}
+	for _, f := range []*func(*syntheticRecording){&e.update, &e.watch, &e.scale} {
 		if *f == nil {
 			*f = nothing
 		}
@@ -98,8 +98,8 @@ func verdict(t *testing.T, e events) judge.Verdict {
 	if e.redo == nil {
 		e.redo = redeployed
 	}
-	tp := &tape{}
-	tp.step(stepDeploy, "", func(tp *tape) {
+	tp := &syntheticRecording{}
+	tp.step(stepDeploy, "", func(tp *syntheticRecording) {
 		for _, name := range []string{"calm", "other", "redone"} {
 			tp.rollout(name, "a", 2, 2)
 			tp.set(name, "a")
@@ -107,14 +107,14 @@ func verdict(t *testing.T, e events) judge.Verdict {
 		}
 	})
 	tp.step(stepUpdate, "", e.update)
-	l := (&Params{From: "v1.8.3", To: "v1.9.2"}).legs()[0]
+	l := (&Params{From: "v1.8.3", To: "v1.9.2"}).upgradeSequence()[0]
 	for _, step := range []string{stepStop, stepCRDs, stepAccept} {
 		tp.step(l.step(step), "")
 	}
 	tp.step(l.step(stepStart), e.start)
 	tp.step(l.step(stepWatch), "", e.redo, e.watch)
 	tp.step(stepReapply, "")
-	tp.step(stepScale, "", func(tp *tape) {
+	tp.step(stepScale, "", func(tp *syntheticRecording) {
 		for _, name := range []string{"calm-a", "other-a", "redone-b"} {
 			rollout, hash, _ := strings.Cut(name, "-")
 			tp.object(recording.Added, podResource, name+"-y", fmt.Sprintf(`{"metadata":{"ownerReferences":[{"kind":"ReplicaSet","name":"%s-%s","controller":true}]}}`, rollout, hash))
@@ -123,16 +123,16 @@ func verdict(t *testing.T, e events) judge.Verdict {
 	})
 	tp.step(stepPromote, "")
 	params := Scenario{}.Defaults().(*Params)
-	params.Inventory = &Inventory{Members: []Member{
-		{Namespace: "n", Name: "calm", Place: "a.yaml:1", Strategy: e.strategy, Member: rollouts.Member{Updated: true}},
-		{Namespace: "n", Name: "other", Place: "a.yaml:5", Member: rollouts.Member{Updated: true}},
-		{Namespace: "n", Name: "redone", Place: "a.yaml:9", Member: rollouts.Member{Updated: true, AntiAffinity: rollouts.AntiAffinityPreferred}},
+	params.Inventory = &Inventory{Members: []InventoryEntry{
+		{Namespace: "n", Name: "calm", Location: "a.yaml:1", Strategy: e.strategy, UpgradeTraits: rollouts.UpgradeTraits{Updated: true}},
+		{Namespace: "n", Name: "other", Location: "a.yaml:5", UpgradeTraits: rollouts.UpgradeTraits{Updated: true}},
+		{Namespace: "n", Name: "redone", Location: "a.yaml:9", UpgradeTraits: rollouts.UpgradeTraits{Updated: true, AntiAffinity: rollouts.AntiAffinityPreferred}},
 	}}
-	p, err := Scenario{}.Predict(scenario.Input{Params: params, On: cluster.Offered(cluster.Embedded)})
+	p, err := Scenario{}.Predict(scenario.Input{Params: params, Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	set, err := series.Read(recordingtest.Of(t, tp.now, tp.facts...), p.Definitions)
+	set, err := series.Read(recordingtest.NewReader(t, tp.now, tp.records...), p.Definitions)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -157,7 +157,7 @@ func notHeld(v judge.Verdict) map[string]judge.Status {
 	return out
 }
 
-func TestWhatHappensAsPredictedPassesAndIsUnsafe(t *testing.T) {
+func TestPredictedRedeploymentPassesButIsUnsafe(t *testing.T) {
 	t.Parallel()
 	v := verdict(t, events{})
 	if v.Outcome != judge.Pass {
@@ -169,21 +169,21 @@ func TestWhatHappensAsPredictedPassesAndIsUnsafe(t *testing.T) {
 	}
 }
 
-func TestWhatIsTouchedWithoutAPredictionBreaksItsClaim(t *testing.T) {
+func TestUnpredictedChangeBreaksClaim(t *testing.T) {
 	t.Parallel()
 	const fleet = "fleet under v1.9.2"
 	for name, c := range map[string]struct {
 		events events
 		broken []string
 	}{
-		"a pod ends":                  {events{watch: func(tp *tape) { tp.pod(recording.Deleted, "calm", "a") }}, []string{"n/calm", fleet}},
-		"a ReplicaSet":                {events{watch: func(tp *tape) { tp.set("calm", "b") }}, []string{"n/calm", fleet}},
-		"a revision":                  {events{watch: func(tp *tape) { tp.rollout("calm", "a", 3, 2) }}, []string{"n/calm", fleet}},
-		"a step":                      {events{watch: func(tp *tape) { tp.rollout("calm", "a", 2, 0); tp.rollout("calm", "a", 2, 2) }}, []string{"n/calm", fleet}},
-		"what was predicted does not": {events{redo: func(tp *tape) { tp.set("redone", "b") }}, []string{"n/redone", fleet}},
+		"a pod ends":                  {events{watch: func(tp *syntheticRecording) { tp.pod(recording.Deleted, "calm", "a") }}, []string{"n/calm", fleet}},
+		"a ReplicaSet":                {events{watch: func(tp *syntheticRecording) { tp.set("calm", "b") }}, []string{"n/calm", fleet}},
+		"a revision":                  {events{watch: func(tp *syntheticRecording) { tp.rollout("calm", "a", 3, 2) }}, []string{"n/calm", fleet}},
+		"a step":                      {events{watch: func(tp *syntheticRecording) { tp.rollout("calm", "a", 2, 0); tp.rollout("calm", "a", 2, 2) }}, []string{"n/calm", fleet}},
+		"what was predicted does not": {events{redo: func(tp *syntheticRecording) { tp.set("redone", "b") }}, []string{"n/redone", fleet}},
 		"the version does not start":  {events{start: "not reached: it ended by itself"}, []string{"starts v1.9.2"}},
-		"it writes over and over": {events{watch: func(tp *tape) {
-			for range mostWrites + 1 {
+		"it writes over and over": {events{watch: func(tp *syntheticRecording) {
+			for range maxIdleWrites + 1 {
 				tp.rollout("calm", "a", 2, 2)
 			}
 		}}, []string{"status writes under v1.9.2"}},
@@ -206,29 +206,29 @@ func TestWhatIsTouchedWithoutAPredictionBreaksItsClaim(t *testing.T) {
 }
 
 // scalingDownSet records the first Rollout's old ReplicaSet within its scale-down delay.
-func (tp *tape) leaving(size int) {
+func (tp *syntheticRecording) scalingDownSet(size int) {
 	tp.object(recording.Modified, setResource, "calm-o", fmt.Sprintf(
 		`{"metadata":{"name":"calm-o","namespace":"n","generation":1,"annotations":{%q:"2030-01-01T00:00:00Z"},"ownerReferences":[{"kind":"Rollout","name":"calm","controller":true}]},"spec":{"replicas":%d}}`, deadlineAnnotation, size))
 }
 
-func TestOneReplicaMoreIsOnePodMoreWhereTheControllerKeepsTheSize(t *testing.T) {
+func TestScaleUpCheckCountsPodsByStrategy(t *testing.T) {
 	t.Parallel()
-	delayed := func(tp *tape) { tp.leaving(1) }
-	another := func(tp *tape) {
+	delayed := func(tp *syntheticRecording) { tp.scalingDownSet(1) }
+	another := func(tp *syntheticRecording) {
 		tp.object(recording.Added, podResource, "calm-a-z", `{"metadata":{"ownerReferences":[{"kind":"ReplicaSet","name":"calm-a","controller":true}]}}`)
 	}
-	grows := func(tp *tape) { tp.leaving(2); tp.pod(recording.Added, "calm", "o") }
+	grows := func(tp *syntheticRecording) { tp.scalingDownSet(2); tp.pod(recording.Added, "calm", "o") }
 	for name, c := range map[string]struct {
 		events events
 		want   judge.Status
 	}{
 		"blueGreen, the old one too":         {events{strategy: "blueGreen", update: delayed, scale: grows}, judge.Held},
 		"blueGreen, the active one alone":    {events{strategy: "blueGreen", update: delayed}, judge.Broken},
-		"blueGreen, the old one ends":        {events{strategy: "blueGreen", update: delayed, scale: func(tp *tape) { grows(tp); tp.leaving(0) }}, judge.Held},
+		"blueGreen, the old one ends":        {events{strategy: "blueGreen", update: delayed, scale: func(tp *syntheticRecording) { grows(tp); tp.scalingDownSet(0) }}, judge.Held},
 		"canary, the stable one alone":       {events{strategy: "canary", update: delayed}, judge.Held},
 		"canary, the old one too":            {events{strategy: "canary", update: delayed, scale: grows}, judge.Broken},
 		"two pods for one replica":           {events{scale: another}, judge.Broken},
-		"in the middle of an update, any of": {events{strategy: "blueGreen", update: func(tp *tape) { tp.updating("calm") }, scale: another}, judge.Held},
+		"in the middle of an update, any of": {events{strategy: "blueGreen", update: func(tp *syntheticRecording) { tp.updating("calm") }, scale: another}, judge.Held},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -243,7 +243,7 @@ func TestOneReplicaMoreIsOnePodMoreWhereTheControllerKeepsTheSize(t *testing.T) 
 
 func TestTheClaimNamesTheRolloutAndItsManifest(t *testing.T) {
 	t.Parallel()
-	v := verdict(t, events{watch: func(tp *tape) { tp.pod(recording.Deleted, "calm", "a") }})
+	v := verdict(t, events{watch: func(tp *syntheticRecording) { tp.pod(recording.Deleted, "calm", "a") }})
 	for _, c := range v.Claims {
 		if c.ID == "fleet under v1.9.2" && (c.Detail == nil || len(c.Detail.Rows) != 2 || !strings.Contains(c.Why, "n/calm (a.yaml:1) was predicted to be untouched: 1 pod ended")) {
 			t.Errorf("%+v", c)
@@ -251,10 +251,10 @@ func TestTheClaimNamesTheRolloutAndItsManifest(t *testing.T) {
 	}
 }
 
-func TestAGapLeavesWhatItCouldHideInconclusive(t *testing.T) {
+func TestWatchGapMakesClaimInconclusive(t *testing.T) {
 	t.Parallel()
-	gap := func(tp *tape) {
-		tp.put(recording.Fact{Gap: &recording.Gap{Resource: podResource, FromNS: int64(tp.now - time.Millisecond), ToNS: int64(tp.now), Reason: "cut"}})
+	gap := func(tp *syntheticRecording) {
+		tp.put(recording.Record{Gap: &recording.Gap{Resource: podResource, FromNS: int64(tp.now - time.Millisecond), ToNS: int64(tp.now), Reason: "cut"}})
 	}
 	v := verdict(t, events{watch: gap})
 	if got := notHeld(v); v.Outcome != judge.Undecided || got["n/calm"] != judge.Inconclusive {
@@ -262,9 +262,9 @@ func TestAGapLeavesWhatItCouldHideInconclusive(t *testing.T) {
 	}
 }
 
-func TestARolloutThatIsNotAtRestIsNotJudged(t *testing.T) {
+func TestUnsettledRolloutIsInconclusive(t *testing.T) {
 	t.Parallel()
-	v := verdict(t, events{update: func(tp *tape) {
+	v := verdict(t, events{update: func(tp *syntheticRecording) {
 		tp.object(recording.Modified, rolloutResource, "calm", `{"metadata":{"name":"calm","namespace":"n","generation":1},"status":{"phase":"Degraded"}}`)
 	}})
 	if got := notHeld(v); got["calm"] != judge.Inconclusive {

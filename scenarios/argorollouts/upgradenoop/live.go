@@ -15,24 +15,24 @@ import (
 
 // ParamsForLiveRollouts returns the parameters for Rollouts that exist on a user's cluster, where
 // the user replaces the controller.
-func Standing(all []*unstructured.Unstructured, from, to string) (*Params, error) {
+func ParamsForLiveRollouts(all []*unstructured.Unstructured, from, to string) (*Params, error) {
 	p := Scenario{}.Defaults().(*Params)
-	p.From, p.To, p.Found = from, to, true
+	p.From, p.To, p.Live = from, to, true
 	updated, paused := map[string]bool{}, map[string]bool{}
-	for _, o := range all { // read the status first, because manifest.Of drops it
-		key, status := o.GetNamespace()+"/"+o.GetName(), manifest.Mapping(o.Object, "status")
+	for _, o := range all { // read the status first, because manifest.NewSet drops it
+		key, status := o.GetNamespace()+"/"+o.GetName(), manifest.MapAt(o.Object, "status")
 		revision, _ := strconv.Atoi(o.GetAnnotations()[runner.RevisionAnnotation]) // 0 means never deployed
 		updated[key], paused[key] = revision > 1, status["currentPodHash"] != status["stableRS"]
 	}
-	f, err := manifest.Of(all, "")
+	f, err := manifest.NewSet(all, "")
 	if err != nil {
 		return nil, err
 	}
 	p.Inventory = &Inventory{Digest: f.Digest}
 	for _, ro := range f.Rollouts {
-		m := memberOf(ro)
-		m.Place, m.Updated, m.Paused, m.Reapplied = m.Key(), updated[m.Key()], paused[m.Key()], m.BareAnalysis
-		if frozen(ro) {
+		m := newInventoryEntry(ro)
+		m.Location, m.Updated, m.Paused, m.Reapplied = m.Key(), updated[m.Key()], paused[m.Key()], m.BareAnalysis
+		if isSpecPaused(ro) {
 			m.Updated, m.Paused = false, false
 		}
 		p.Inventory.Members = append(p.Inventory.Members, m)
@@ -43,11 +43,11 @@ func Standing(all []*unstructured.Unstructured, from, to string) (*Params, error
 // StepRecords returns the step records that the script would have produced. The arguments are when
 // the controller was replaced, when the new one was ready, and the end, in nanoseconds since the
 // recording's start.
-func (p *Params) Turns(replaced, ready, end int64) []recording.Fact {
-	l := p.legs()[0]
-	var out []recording.Fact
+func (p *Params) StepRecords(replaced, ready, end int64) []recording.Record {
+	l := p.upgradeSequence()[0]
+	var out []recording.Record
 	step := func(name string, from, to int64) {
-		out = append(out, recording.Fact{T: from, Step: &recording.Step{Name: l.step(name), Phase: "begin"}}, recording.Fact{T: to, Step: &recording.Step{Name: l.step(name), Phase: "end"}})
+		out = append(out, recording.Record{T: from, Step: &recording.StepEvent{Name: l.step(name), Phase: "begin"}}, recording.Record{T: to, Step: &recording.StepEvent{Name: l.step(name), Phase: "end"}})
 	}
 	step(stepStop, replaced, replaced)
 	step(stepStart, replaced, ready)
@@ -56,15 +56,15 @@ func (p *Params) Turns(replaced, ready, end int64) []recording.Fact {
 }
 
 // restrictToLive keeps only the claims and guards that passive observation can evaluate.
-func (k *key) predictFound(out judge.Prediction) judge.Prediction {
-	l := k.legs[0]
-	asked := []string{l.step("starts"), l.step("lives"), l.step("fleet under"), l.step("status writes under")}
+func (k *predictor) restrictToLive(out judge.Prediction) judge.Prediction {
+	l := k.upgrades[0]
+	evaluated := []string{l.step("starts"), l.step("lives"), l.step("fleet under"), l.step("status writes under")}
 	for _, m := range k.Inventory.Members {
-		asked = append(asked, m.Key(), "namespace "+m.Namespace)
+		evaluated = append(evaluated, m.Key(), "namespace "+m.Namespace)
 	}
 	var not []string
 	out.Claims = slices.DeleteFunc(out.Claims, func(c judge.Claim) bool {
-		if slices.Contains(asked, c.ID) {
+		if slices.Contains(evaluated, c.ID) {
 			return false
 		}
 		not = append(not, c.ID)

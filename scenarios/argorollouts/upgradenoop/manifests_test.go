@@ -15,48 +15,48 @@ import (
 
 // TestRealisticManifestsAreLoaded covers Helm and Kustomize output, exported lists, and files with
 // several documents.
-func TestManifestsAsTheyAreInRepositories(t *testing.T) {
+func TestRealisticManifestsAreLoaded(t *testing.T) {
 	t.Parallel()
-	p := planned(t, func(p *Params) { p.Fleet = "../../../manifests/examples/shop" })
+	p := plannedParams(t, func(p *Params) { p.ManifestPath = "../../../manifests/examples/shop" })
 	f, err := p.read()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n := len(f.Rollouts) + len(f.Others); n < 30 {
+	if n := len(f.Rollouts) + len(f.Dependencies); n < 30 {
 		t.Errorf("only %d objects are loaded", n)
 	}
 	if len(f.Problems)+len(f.Unknown) > 0 {
 		t.Errorf("problems %v, unknown %v", f.Problems, f.Unknown)
 	}
-	got := map[string]Member{}
+	got := map[string]InventoryEntry{}
 	for _, m := range p.Inventory.Members {
 		got[m.Key()] = m
 	}
 	for key, want := range map[string]struct {
-		member   rollouts.Member
+		member   rollouts.UpgradeTraits
 		features string
 		scaled   bool
 	}{
-		"shop/checkout":          {rollouts.Member{Updated: true, Pauses: true, OwnPodAntiAffinity: true}, "own podAntiAffinity, nginx", true},
-		"shop/payments":          {rollouts.Member{Updated: true, Pauses: true, AntiAffinity: rollouts.AntiAffinityPreferred}, "preferred anti-affinity", false},
-		"catalog/catalog-api":    {rollouts.Member{Updated: true, Pauses: true, AntiAffinity: rollouts.AntiAffinityRequired}, "required anti-affinity", true},
-		"catalog/catalog-worker": {rollouts.Member{Updated: true}, "workloadRef", false},
-		"web/storefront":         {rollouts.Member{Updated: true, Pauses: true}, "istio, managed routes", false},
-		"web/assets":             {rollouts.Member{Updated: true}, "istio, metadata, dynamicStableScale", false},
-		"search/search":          {rollouts.Member{Updated: true, Pauses: true, BareAnalysis: true}, "inline analysis", false},
-		"search/suggest":         {rollouts.Member{Updated: true, AntiAffinity: rollouts.AntiAffinityPreferred}, "preferred anti-affinity", false},
-		"media/media":            {rollouts.Member{Updated: true}, "metadata, analysis", false},
-		"media/thumbnails":       {rollouts.Member{}, "spec.paused", false},
-		"media/archive":          {rollouts.Member{Updated: true}, "", false},
-		"finance/ledger":         {rollouts.Member{Updated: true, Pauses: true}, "inline analysis", false},
-		"finance/reports":        {rollouts.Member{Updated: true}, "", false},
+		"shop/checkout":          {rollouts.UpgradeTraits{Updated: true, Pauses: true, OwnPodAntiAffinity: true}, "own podAntiAffinity, nginx", true},
+		"shop/payments":          {rollouts.UpgradeTraits{Updated: true, Pauses: true, AntiAffinity: rollouts.AntiAffinityPreferred}, "preferred anti-affinity", false},
+		"catalog/catalog-api":    {rollouts.UpgradeTraits{Updated: true, Pauses: true, AntiAffinity: rollouts.AntiAffinityRequired}, "required anti-affinity", true},
+		"catalog/catalog-worker": {rollouts.UpgradeTraits{Updated: true}, "workloadRef", false},
+		"web/storefront":         {rollouts.UpgradeTraits{Updated: true, Pauses: true}, "istio, managed routes", false},
+		"web/assets":             {rollouts.UpgradeTraits{Updated: true}, "istio, metadata, dynamicStableScale", false},
+		"search/search":          {rollouts.UpgradeTraits{Updated: true, Pauses: true, BareAnalysis: true}, "inline analysis", false},
+		"search/suggest":         {rollouts.UpgradeTraits{Updated: true, AntiAffinity: rollouts.AntiAffinityPreferred}, "preferred anti-affinity", false},
+		"media/media":            {rollouts.UpgradeTraits{Updated: true}, "metadata, analysis", false},
+		"media/thumbnails":       {rollouts.UpgradeTraits{}, "spec.paused", false},
+		"media/archive":          {rollouts.UpgradeTraits{Updated: true}, "", false},
+		"finance/ledger":         {rollouts.UpgradeTraits{Updated: true, Pauses: true}, "inline analysis", false},
+		"finance/reports":        {rollouts.UpgradeTraits{Updated: true}, "", false},
 	} {
 		m, there := got[key]
 		if !there {
 			t.Errorf("%s is missing", key)
 			continue
 		}
-		if features := strings.Join(m.Features, ", "); m.Member != want.member || features != want.features || m.Scaled != want.scaled || m.Doubt != "" {
+		if features := strings.Join(m.Features, ", "); m.UpgradeTraits != want.member || features != want.features || m.Autoscaled != want.scaled || m.UntestableReason != "" {
 			t.Errorf("%s: %+v", key, m)
 		}
 		delete(got, key)
@@ -66,9 +66,9 @@ func TestManifestsAsTheyAreInRepositories(t *testing.T) {
 	}
 }
 
-func TestAFleetInTheMiddleOfUpdatesIsPausedWhereItCanBe(t *testing.T) {
+func TestPausedParameterPausesRolloutsThatCanPause(t *testing.T) {
 	t.Parallel()
-	p := planned(t, func(p *Params) { p.Fleet, p.Paused = "../../../manifests/examples/shop", true })
+	p := plannedParams(t, func(p *Params) { p.ManifestPath, p.Paused = "../../../manifests/examples/shop", true })
 	var paused []string
 	for _, m := range p.Inventory.Members {
 		if m.Paused {
@@ -88,23 +88,23 @@ func manifestText(name, canary, more string) string {
 }
 
 // predictDocs returns the prediction for a file with the given YAML documents.
-func answer(t *testing.T, docs ...string) judge.Prediction {
+func predictDocs(t *testing.T, docs ...string) judge.Prediction {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "f.yaml")
 	if err := os.WriteFile(file, []byte(strings.Join(docs, "\n---\n")), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out, err := Scenario{}.Predict(scenario.Input{Params: planned(t, func(p *Params) { p.Fleet = file }), On: cluster.Offered(cluster.Embedded)})
+	out, err := Scenario{}.Predict(scenario.Input{Params: plannedParams(t, func(p *Params) { p.ManifestPath = file }), Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return out
 }
 
-func TestTheAnswerBeginsWithWhatIsTouched(t *testing.T) {
+func TestPredictionListsAffectedRolloutsFirst(t *testing.T) {
 	t.Parallel()
 	const preferred = "antiAffinity: {preferredDuringSchedulingIgnoredDuringExecution: {weight: 1}}"
-	calm, redone := manifestText("calm", "", ""), manifestText("redone", preferred, "")
+	unchanged, redone := manifestText("calm", "", ""), manifestText("redone", preferred, "")
 	lost, invalid := manifestText("lost", "stableService: gone", ""), manifestText("invalid", preferred, "replicas: three,")
 	pod := func(name string) string { return "{apiVersion: v1, kind: Pod, metadata: {name: " + name + "}}" }
 	for name, c := range map[string]struct {
@@ -114,7 +114,7 @@ func TestTheAnswerBeginsWithWhatIsTouched(t *testing.T) {
 		claims []string // the prediction for each Rollout, in order
 	}{
 		"one of each": {
-			[]string{calm, lost, invalid, redone, "- 1"}, "touched by v1.9.2: 1 of 4 Rollouts, drill/redone (redeployed)",
+			[]string{unchanged, lost, invalid, redone, "- 1"}, "touched by v1.9.2: 1 of 4 Rollouts, drill/redone (redeployed)",
 			[]string{
 				"Touched by v1.9.2: 1 of 4 Rollouts (1 untouched, 1 redeployed, 2 not tested)", "drill/redone: preferred anti-affinity",
 				"What to do", "redeployed: before, release it with the rule in the template's own podAntiAffinity",
@@ -129,14 +129,14 @@ func TestTheAnswerBeginsWithWhatIsTouched(t *testing.T) {
 			[]string{"drill/lost not tested"},
 		},
 		"nothing touched": {
-			[]string{calm, pod("a"), pod("b"), pod("c")}, "touched by v1.9.2: 0 of 1 Rollouts",
+			[]string{unchanged, pod("a"), pod("b"), pod("c")}, "touched by v1.9.2: 0 of 1 Rollouts",
 			[]string{"Touched by v1.9.2: 0 of 1 Rollouts (1 untouched)", "Not part of the run", "f.yaml:3: Pod a of v1: a kind that is not loaded (and 2 more Pod)"},
 			[]string{"drill/calm untouched"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			p := answer(t, c.docs...)
+			p := predictDocs(t, c.docs...)
 			if p.Notes[0] != c.note {
 				t.Errorf("the first note is %q, want %q", p.Notes[0], c.note)
 			}
@@ -162,10 +162,10 @@ func TestTheAnswerBeginsWithWhatIsTouched(t *testing.T) {
 	}
 }
 
-func TestWhatCouldNotBeReadIsNotLoaded(t *testing.T) {
+func TestLoadedClaimCountsUnreadableDocuments(t *testing.T) {
 	t.Parallel()
 	for want, docs := range map[string][]string{"everything": {manifestText("a", "", "")}, "all but 1": {manifestText("a", "", ""), "a: b: c"}} {
-		if got := answer(t, docs...).Claims[0]; got.ID != "loaded" || got.Check.Predicted() != want {
+		if got := predictDocs(t, docs...).Claims[0]; got.ID != "loaded" || got.Check.Predicted() != want {
 			t.Errorf("%s: %s, want %s", got.ID, got.Check.Predicted(), want)
 		}
 	}

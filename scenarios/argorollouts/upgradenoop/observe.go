@@ -11,14 +11,14 @@ import (
 )
 
 // observation holds what happened to one Rollout within a time window.
-type seen struct {
+type observation struct {
 	// existed reports whether the Rollout existed at the start of the window.
-	known bool
+	existed bool
 	// newSets counts created ReplicaSets. changedSets counts those whose spec changed without
 	// scaling.
-	newSets, changedSets int
-	podsMade, podsGone   int
-	leaving              leaving
+	newSets, changedSets     int
+	podsCreated, podsDeleted int
+	scalingDown              scaleDownCounts
 	// runs counts created AnalysisRuns.
 	runs   int
 	writes int
@@ -34,31 +34,31 @@ type seen struct {
 
 // scaleDownCounts covers the ReplicaSets that were in their scale-down delay at the start of the
 // window: their number, how many delays ended within it, and how many pods they gained.
-type leaving struct{ sets, ended, made int }
+type scaleDownCounts struct{ sets, ended, made int }
 
 // invariantSeries lists the series of a Rollout that an idle controller does not change.
-var kept = []string{seriesRevision, seriesHash, seriesStable, seriesIndex, seriesGeneration, seriesPhase}
+var invariantSeries = []string{seriesRevision, seriesHash, seriesStable, seriesIndex, seriesGeneration, seriesPhase}
 
 // recordingIndex groups a recording's series by owner, so that each Rollout can be observed without
 // scanning them all.
-type reader struct {
+type recordingIndex struct {
 	set  *series.Set
 	sets map[string][]string         // ReplicaSet keys by Rollout key; keys are "namespace/name"
 	pods map[string][]*series.Series // by ReplicaSet
 	runs map[string][]*series.Series // by Rollout
 }
 
-func newReader(set *series.Set) *reader {
-	r := &reader{set: set, sets: map[string][]string{}, pods: map[string][]*series.Series{}, runs: map[string][]*series.Series{}}
-	for _, s := range set.Beginning(seriesSet + "/") {
-		if owner := first(s); owner != "" {
+func newRecordingIndex(set *series.Set) *recordingIndex {
+	r := &recordingIndex{set: set, sets: map[string][]string{}, pods: map[string][]*series.Series{}, runs: map[string][]*series.Series{}}
+	for _, s := range set.WithPrefix(seriesSet + "/") {
+		if owner := firstText(s); owner != "" {
 			key := strings.TrimPrefix(s.Name, seriesSet+"/")
-			r.sets[beside(key, owner)] = append(r.sets[beside(key, owner)], key)
+			r.sets[siblingKey(key, owner)] = append(r.sets[siblingKey(key, owner)], key)
 		}
 	}
 	for prefix, into := range map[string]map[string][]*series.Series{seriesPod: r.pods, seriesRuns: r.runs} {
-		for _, s := range set.Beginning(prefix + "/") {
-			owner := beside(strings.TrimPrefix(s.Name, prefix+"/"), first(s))
+		for _, s := range set.WithPrefix(prefix + "/") {
+			owner := siblingKey(strings.TrimPrefix(s.Name, prefix+"/"), firstText(s))
 			into[owner] = append(into[owner], s)
 		}
 	}
@@ -66,7 +66,7 @@ func newReader(set *series.Set) *reader {
 }
 
 // firstText returns the first value of a text series, or "" if it is empty.
-func first(s *series.Series) string {
+func firstText(s *series.Series) string {
 	if len(s.Points) == 0 {
 		return ""
 	}
@@ -74,13 +74,13 @@ func first(s *series.Series) string {
 }
 
 // siblingKey returns the key of the object called name in the same namespace as key.
-func beside(key, name string) string {
+func siblingKey(key, name string) string {
 	namespace, _, _ := strings.Cut(key, "/")
 	return namespace + "/" + name
 }
 
 // of returns the named series of one object, or an empty series if there is none.
-func (r *reader) of(name, key string) *series.Series {
+func (r *recordingIndex) of(name, key string) *series.Series {
 	s, err := r.set.Get(name + "/" + key)
 	if err != nil {
 		return &series.Series{Name: name + "/" + key}
@@ -89,14 +89,14 @@ func (r *reader) of(name, key string) *series.Series {
 }
 
 // createdIn returns the point at which an object was created, if that is within the interval.
-func made(s *series.Series, in series.Interval) (series.Point, bool) {
+func createdIn(s *series.Series, in series.Interval) (series.Point, bool) {
 	if len(s.Points) == 0 || s.Points[0].T <= in.From || s.Points[0].T > in.To {
 		return series.Point{}, false
 	}
 	return s.Points[0], true
 }
 
-func gone(s *series.Series, in series.Interval) (series.Point, bool) {
+func deletedIn(s *series.Series, in series.Interval) (series.Point, bool) {
 	for _, p := range s.Points {
 		if p.Value.Text == "" && in.From < p.T && p.T <= in.To {
 			return p, true
@@ -115,15 +115,15 @@ func changesIn(s *series.Series, in series.Interval) []series.Point {
 }
 
 // observe returns what happened to a Rollout within the interval.
-func (r *reader) observe(m Member, in series.Interval) seen {
+func (r *recordingIndex) observe(m InventoryEntry, in series.Interval) observation {
 	key := m.Key()
-	out := seen{changes: map[string][]series.Point{}}
+	out := observation{changes: map[string][]series.Point{}}
 	start, known := r.of(seriesGeneration, key).At(in.From)
-	out.known = known && start.Value != series.Text("")
-	for _, name := range kept {
+	out.existed = known && start.Value != series.Text("")
+	for _, name := range invariantSeries {
 		if points := changesIn(r.of(name, key), in); len(points) > 0 {
 			out.changes[name] = points
-			out.note(points...)
+			out.addRefs(points...)
 		}
 	}
 	for _, p := range out.changes[seriesPhase] {
@@ -136,16 +136,16 @@ func (r *reader) observe(m Member, in series.Interval) seen {
 		r.observeSet(set, in, &out)
 	}
 	for _, run := range r.runs[key] {
-		if p, ok := made(run, in); ok {
+		if p, ok := createdIn(run, in); ok {
 			out.runs++
-			out.note(p)
+			out.addRefs(p)
 		}
 	}
 	for _, name := range m.Routes {
 		resource, object, _ := strings.Cut(name, "/")
 		points := changesIn(r.of(resource, object), in)
 		out.routes = append(out.routes, points...)
-		out.note(points...)
+		out.addRefs(points...)
 		if len(points) > 0 {
 			out.disturb(points[0].T)
 		}
@@ -153,39 +153,39 @@ func (r *reader) observe(m Member, in series.Interval) seen {
 	return out
 }
 
-func (r *reader) observeSet(set string, in series.Interval, out *seen) {
-	if p, ok := made(r.of(seriesSet, set), in); ok {
+func (r *recordingIndex) observeSet(set string, in series.Interval, out *observation) {
+	if p, ok := createdIn(r.of(seriesSet, set), in); ok {
 		out.newSets++
-		out.note(p)
+		out.addRefs(p)
 	} else if points := changesIn(r.of(seriesSetSpec, set), in); len(points) > 0 && len(changesIn(r.of(seriesSetSize, set), in)) == 0 {
 		out.changedSets++
-		out.note(points...)
+		out.addRefs(points...)
 	}
-	leaves := r.leaves(set, in.From)
+	leaves := r.isScalingDown(set, in.From)
 	if leaves {
-		out.leaving.sets++
-		if !r.leaves(set, in.To) {
-			out.leaving.ended++
+		out.scalingDown.sets++
+		if !r.isScalingDown(set, in.To) {
+			out.scalingDown.ended++
 		}
 	}
 	for _, pod := range r.pods[set] {
-		if p, ok := made(pod, in); ok {
-			out.podsMade++
+		if p, ok := createdIn(pod, in); ok {
+			out.podsCreated++
 			if leaves {
-				out.leaving.made++
+				out.scalingDown.made++
 			}
-			out.note(p)
+			out.addRefs(p)
 		}
-		if p, ok := gone(pod, in); ok && !leaves {
-			out.podsGone++
-			out.note(p)
+		if p, ok := deletedIn(pod, in); ok && !leaves {
+			out.podsDeleted++
+			out.addRefs(p)
 			out.disturb(p.T)
 		}
 	}
 }
 
 // isScalingDown reports whether a ReplicaSet is in its scale-down delay and still has pods.
-func (r *reader) leaves(set string, at time.Duration) bool {
+func (r *recordingIndex) isScalingDown(set string, at time.Duration) bool {
 	deadline, _ := r.of(seriesDeadline, set).At(at)
 	size, _ := r.of(seriesSetSize, set).At(at)
 	return deadline.Value.Text != "" && size.Value.Num > 0
@@ -193,43 +193,43 @@ func (r *reader) leaves(set string, at time.Duration) bool {
 
 // wasUpdating reports whether an update was in progress at the start of the interval. This scenario
 // does not predict ReplicaSet sizes during an update.
-func (r *reader) updating(m Member, in series.Interval) bool {
+func (r *recordingIndex) wasUpdating(m InventoryEntry, in series.Interval) bool {
 	hash, _ := r.of(seriesHash, m.Key()).At(in.From)
 	stable, _ := r.of(seriesStable, m.Key()).At(in.From)
 	return hash.Value != stable.Value
 }
 
 // maxRefs limits the object references in a finding.
-const mostRefs = 6
+const maxRefs = 6
 
-func (s *seen) note(points ...series.Point) {
+func (s *observation) addRefs(points ...series.Point) {
 	for _, p := range points {
-		if p.Ref != "" && len(s.refs) < mostRefs && !slices.Contains(s.refs, p.Ref) {
+		if p.Ref != "" && len(s.refs) < maxRefs && !slices.Contains(s.refs, p.Ref) {
 			s.refs = append(s.refs, p.Ref)
 		}
 	}
 }
 
-func (s *seen) disturb(at time.Duration) {
+func (s *observation) disturb(at time.Duration) {
 	if s.disturbed == 0 || at < s.disturbed {
 		s.disturbed = at
 	}
 }
 
 // touched reports whether anything changed other than routine status writes.
-func (s seen) touched() bool {
-	return s.newSets+s.changedSets+s.podsMade+s.podsGone+s.runs+len(s.routes)+len(s.changes) > 0
+func (s observation) touched() bool {
+	return s.newSets+s.changedSets+s.podsCreated+s.podsDeleted+s.runs+len(s.routes)+len(s.changes) > 0
 }
 
 // matches reports whether the observation shows the changes that define effect e and none that it
 // excludes. It ignores the update that follows, such as pod counts and weights.
-func (s seen) is(e rollouts.Effect) bool {
+func (s observation) matches(e rollouts.Effect) bool {
 	again := len(s.changes[seriesHash]) > 0 && len(s.changes[seriesRevision]) > 0
 	switch e {
 	case rollouts.Untouched:
 		return !s.touched()
 	case rollouts.Rewritten:
-		return s.changedSets == 1 && s.newSets+s.podsMade+s.podsGone+s.runs+len(s.routes)+len(s.changes) == 0
+		return s.changedSets == 1 && s.newSets+s.podsCreated+s.podsDeleted+s.runs+len(s.routes)+len(s.changes) == 0
 	case rollouts.Restarted:
 		return len(s.changes[seriesIndex]) > 0 && s.newSets == 0 && len(s.changes[seriesHash])+len(s.changes[seriesRevision]) == 0
 	case rollouts.Redeployed:
@@ -238,13 +238,13 @@ func (s seen) is(e rollouts.Effect) bool {
 		return s.newSets == 0 && again
 	case rollouts.Degraded, rollouts.Recovered:
 		phases := s.changes[seriesPhase]
-		return len(phases) > 0 && (phases[len(phases)-1].Value.Text == rollouts.PhaseDegraded) == (e == rollouts.Degraded) && s.newSets+s.podsMade+s.podsGone == 0
+		return len(phases) > 0 && (phases[len(phases)-1].Value.Text == rollouts.PhaseDegraded) == (e == rollouts.Degraded) && s.newSets+s.podsCreated+s.podsDeleted == 0
 	}
 	return false
 }
 
 // String lists what happened, such as "1 new ReplicaSet, 4 pods made, 4 pods ended, revision → 3".
-func (s seen) String() string {
+func (s observation) String() string {
 	var out []string
 	count := func(n int, one, many string) {
 		switch {
@@ -256,10 +256,10 @@ func (s seen) String() string {
 	}
 	count(s.newSets, "new ReplicaSet", "new ReplicaSets")
 	count(s.changedSets, "ReplicaSet rewritten", "ReplicaSets rewritten")
-	count(s.podsMade, "pod made", "pods made")
-	count(s.podsGone, "pod ended", "pods ended")
+	count(s.podsCreated, "pod made", "pods made")
+	count(s.podsDeleted, "pod ended", "pods ended")
 	count(s.runs, "analysis run", "analysis runs")
-	for _, name := range kept {
+	for _, name := range invariantSeries {
 		if name == seriesStable || len(s.changes[name]) == 0 {
 			continue
 		}

@@ -8,7 +8,7 @@ import (
 )
 
 // storedSpecs returns the recorded spec of each Rollout by "namespace/name".
-func (s *script) bodies() map[string]map[string]any {
+func (s *upgradeScript) storedSpecs() map[string]map[string]any {
 	out := map[string]map[string]any{}
 	for _, o := range s.st.Recorder.Objects(rolloutResource, "") {
 		var body map[string]any
@@ -22,17 +22,17 @@ func (s *script) bodies() map[string]map[string]any {
 
 // logPrunedFields records the spec fields that disappeared when the CRDs changed. A pruned field is
 // hidden from every reader, and the next write removes it permanently.
-func (s *script) compare(l leg, before map[string]map[string]any) {
-	after := s.bodies()
+func (s *upgradeScript) logPrunedFields(l upgrade, before map[string]map[string]any) {
+	after := s.storedSpecs()
 	for _, m := range s.members {
-		for _, path := range lost("spec", before[m.Key()], after[m.Key()]) {
-			s.st.Recorder.LogLine(logLost)(fmt.Sprintf("%s (%s): %s, with the CRDs of %s", m.Key(), m.Place, path, l.to))
+		for _, path := range missingPaths("spec", before[m.Key()], after[m.Key()]) {
+			s.st.Recorder.LogLine(logLost)(fmt.Sprintf("%s (%s): %s, with the CRDs of %s", m.Key(), m.Location, path, l.to))
 		}
 	}
 }
 
 // missingPaths returns the paths that exist in before but not in after.
-func lost(path string, before, after any) []string {
+func missingPaths(path string, before, after any) []string {
 	if reflect.DeepEqual(before, after) {
 		return nil
 	}
@@ -45,7 +45,7 @@ func lost(path string, before, after any) []string {
 		var out []string
 		for name, value := range was {
 			if now, there := is[name]; there {
-				out = append(out, lost(path+"."+name, value, now)...)
+				out = append(out, missingPaths(path+"."+name, value, now)...)
 			} else {
 				out = append(out, path+"."+name)
 			}
@@ -59,7 +59,7 @@ func lost(path string, before, after any) []string {
 		}
 		var out []string
 		for i := range was {
-			out = append(out, lost(fmt.Sprintf("%s[%d]", path, i), was[i], is[i])...)
+			out = append(out, missingPaths(fmt.Sprintf("%s[%d]", path, i), was[i], is[i])...)
 		}
 		return out
 	}

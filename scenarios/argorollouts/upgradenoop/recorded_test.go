@@ -12,8 +12,8 @@ import (
 func TestAVirtualServicesFullNameDegradesARollout(t *testing.T) {
 	t.Parallel()
 	const real = "testdata/real-names"
-	enginetest.Pass(t, real)
-	enginetest.AlterBreaks(t, "it stays Healthy", real, func(tp *enginetest.Tape) {
+	enginetest.AssertPass(t, real)
+	enginetest.AssertTamperingBreaks(t, "it stays Healthy", real, func(tp *enginetest.Recording) {
 		for i, f := range tp.Facts {
 			if f.Object != nil && f.Object.Resource == runner.Rollouts && bytes.Contains(f.Object.Body, []byte(`"phase":"Degraded"`)) {
 				tp.Set(i, "Healthy", "status", "phase")

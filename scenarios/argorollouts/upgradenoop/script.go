@@ -26,7 +26,7 @@ const (
 	stepDeploy  = "deploy the fleet"
 	stepUpdate  = "update the fleet"
 	stepPrepare = "change what others would change"
-	stepCalm    = "calm"
+	stepIdle    = "calm"
 	stepStop    = "stop for"
 	stepCRDs    = "CRDs of"
 	stepAccept  = "ask the CRDs of"
@@ -43,22 +43,22 @@ const (
 	settleLimit   = 60 * time.Second
 	settleForEach = 500 * time.Millisecond
 	// pollInterval is how often the script checks the recorded state.
-	look = 200 * time.Millisecond
+	pollInterval = 200 * time.Millisecond
 )
 
 // upgradeScript holds the state of an upgrade-noop run.
-type script struct {
+type upgradeScript struct {
 	*Params
-	st       *driver.Stage
-	fleet    *manifest.Fleet
-	members  []Member
-	commands argorollouts.Commands
-	states   states
+	st        *driver.Driver
+	manifests *manifest.Set
+	members   []InventoryEntry
+	commands  argorollouts.Commands
+	states    objectCache
 }
 
 // Script deploys the Rollouts under the old controller, upgrades the controller, and checks that
 // the Rollouts still work.
-func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error {
+func (Scenario) Script(ctx context.Context, params any, st *driver.Driver) error {
 	p := params.(*Params)
 	if p.Inventory == nil {
 		return errors.New("the parameters do not say what the fleet has: plan the run again")
@@ -68,20 +68,20 @@ func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error 
 		return err
 	}
 	if f.Digest != p.Inventory.Digest {
-		return fmt.Errorf("the manifests below %s are not those that the run was planned for: plan it again", p.Fleet)
+		return fmt.Errorf("the manifests below %s are not those that the run was planned for: plan it again", p.ManifestPath)
 	}
-	last := p.legs()[len(p.legs())-1].to
-	s := &script{Params: p, st: st, fleet: f, members: p.Inventory.Members, commands: argorollouts.CommandsOf(st.Client, scenario.ModelVersion(last))}
+	last := p.upgradeSequence()[len(p.upgradeSequence())-1].to
+	s := &upgradeScript{Params: p, st: st, manifests: f, members: p.Inventory.Members, commands: argorollouts.NewCommands(st.Client, scenario.ModelVersion(last))}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	bound := bulkapply.BindPods(ctx, st)
-	err = s.play(ctx)
+	err = s.run(ctx)
 	cancel()
 	return errors.Join(err, <-bound)
 }
 
-func (s *script) play(ctx context.Context) error {
-	for _, act := range []func(context.Context) error{s.setUp, s.change, s.probe} {
+func (s *upgradeScript) run(ctx context.Context) error {
+	for _, act := range []func(context.Context) error{s.setUp, s.runUpgrades, s.probe} {
 		if err := act(ctx); err != nil {
 			return err
 		}
@@ -90,19 +90,19 @@ func (s *script) play(ctx context.Context) error {
 }
 
 // step runs do as a recorded script step.
-func (s *script) step(ctx context.Context, name string, do func(context.Context) error) error {
-	return s.st.Step(ctx, name, do)
+func (s *upgradeScript) step(ctx context.Context, name string, do func(context.Context) error) error {
+	return s.st.RunStep(ctx, name, do)
 }
 
-func (s *script) limit() time.Duration {
+func (s *upgradeScript) limit() time.Duration {
 	return settleLimit + time.Duration(len(s.members))*settleForEach
 }
 
-func (s *script) setUp(ctx context.Context) error {
+func (s *upgradeScript) setUp(ctx context.Context) error {
 	for _, act := range []struct {
 		step string
 		do   func(context.Context) error
-	}{{stepDeploy, s.deploy}, {stepUpdate, s.update}, {stepPrepare, s.prepare}, {stepCalm, s.calm}} {
+	}{{stepDeploy, s.deploy}, {stepUpdate, s.update}, {stepPrepare, s.prepare}, {stepIdle, s.waitUntilIdle}} {
 		if err := s.step(ctx, act.step, act.do); err != nil {
 			return err
 		}
@@ -111,16 +111,16 @@ func (s *script) setUp(ctx context.Context) error {
 }
 
 // runUpgrades replaces the CRDs and the controller for each upgrade in turn.
-func (s *script) change(ctx context.Context) error {
-	for _, l := range s.legs() {
-		before := s.bodies()
+func (s *upgradeScript) runUpgrades(ctx context.Context) error {
+	for _, l := range s.upgradeSequence() {
+		before := s.storedSpecs()
 		for _, act := range []struct {
 			step string
 			do   func(context.Context) error
 		}{
 			{stepStop, s.st.Controller.Stop},
 			{stepCRDs, func(ctx context.Context) error { return s.st.Install(ctx, l.to) }},
-			{stepAccept, func(ctx context.Context) error { s.compare(l, before); return s.ask(ctx) }},
+			{stepAccept, func(ctx context.Context) error { s.logPrunedFields(l, before); return s.dryRunManifests(ctx) }},
 			{stepStart, func(ctx context.Context) error { return s.st.Controller.Start(ctx, l.to) }},
 			{stepWatch, s.watch},
 		} {
@@ -133,17 +133,17 @@ func (s *script) change(ctx context.Context) error {
 }
 
 // watch waits for the watch period, and returns an error if the controller has exited.
-func (s *script) watch(ctx context.Context) error {
-	if err := s.st.Pass(ctx, s.Watch.Std()); err != nil {
+func (s *upgradeScript) watch(ctx context.Context) error {
+	if err := s.st.Sleep(ctx, s.Watch.Std()); err != nil {
 		return err
 	}
-	return s.st.Controller.Ended()
+	return s.st.Controller.CheckRunning()
 }
 
 // probe reapplies, scales and promotes the Rollouts after the last upgrade. It does nothing if the
 // controller has exited.
-func (s *script) probe(ctx context.Context) error {
-	if s.st.Controller.Ended() != nil {
+func (s *upgradeScript) probe(ctx context.Context) error {
+	if s.st.Controller.CheckRunning() != nil {
 		return nil
 	}
 	for _, act := range []struct {
@@ -159,21 +159,21 @@ func (s *script) probe(ctx context.Context) error {
 
 // dryRunManifests applies each previously accepted manifest as a dry run against the current CRDs,
 // and records rejections.
-func (s *script) ask(ctx context.Context) error {
-	for i, ro := range s.fleet.Rollouts {
-		if !s.there(s.members[i]) {
+func (s *upgradeScript) dryRunManifests(ctx context.Context) error {
+	for i, ro := range s.manifests.Rollouts {
+		if !s.exists(s.members[i]) {
 			continue
 		}
 		err := s.apply(ctx, ro, client.DryRunAll)
 		if err != nil && ctx.Err() == nil {
-			bulkapply.Reject(s.st, ro, err)
+			bulkapply.RecordRejection(s.st, ro, err)
 		}
 	}
 	return ctx.Err()
 }
 
 // apply merge-patches a manifest onto the stored object. It replaces lists, as GitOps tools do.
-func (s *script) apply(ctx context.Context, o manifest.Object, opts ...client.PatchOption) error {
+func (s *upgradeScript) apply(ctx context.Context, o manifest.Object, opts ...client.PatchOption) error {
 	body, err := json.Marshal(o.Object)
 	if err != nil {
 		return err
@@ -182,27 +182,27 @@ func (s *script) apply(ctx context.Context, o manifest.Object, opts ...client.Pa
 }
 
 func bareOf(o manifest.Object) *unstructured.Unstructured {
-	return bulkapply.Bare(o.GetAPIVersion(), o.GetKind(), o.GetNamespace(), o.GetName())
+	return bulkapply.NewEmptyObject(o.GetAPIVersion(), o.GetKind(), o.GetNamespace(), o.GetName())
 }
 
 // reapply applies every Rollout's manifest again and waits until the cluster is idle.
-func (s *script) reapply(ctx context.Context) error {
-	for i, ro := range s.fleet.Rollouts {
-		if !s.there(s.members[i]) {
+func (s *upgradeScript) reapply(ctx context.Context) error {
+	for i, ro := range s.manifests.Rollouts {
+		if !s.exists(s.members[i]) {
 			continue
 		}
 		if err := s.apply(ctx, ro); err != nil {
-			bulkapply.Reject(s.st, ro, err)
+			bulkapply.RecordRejection(s.st, ro, err)
 		}
 	}
-	return s.calm(ctx)
+	return s.waitUntilIdle(ctx)
 }
 
 // scale adds one replica to every Rollout that is neither autoscaled nor paused by spec.paused.
-func (s *script) scale(ctx context.Context) error {
+func (s *upgradeScript) scale(ctx context.Context) error {
 	for _, m := range s.members {
 		v, there := s.states.of(s.st.Recorder, rolloutResource, m.Key())
-		if !there || m.Scaled || m.frozen() {
+		if !there || m.Autoscaled || m.isSpecPaused() {
 			continue
 		}
 		body := fmt.Sprintf(`{"spec":{"replicas":%d}}`, int(size(&v))+1)
@@ -210,24 +210,24 @@ func (s *script) scale(ctx context.Context) error {
 			return err
 		}
 	}
-	return s.calm(ctx)
+	return s.waitUntilIdle(ctx)
 }
 
 // promote fully promotes every Rollout that still has an update in progress.
-func (s *script) promote(ctx context.Context) error {
-	awake := func(m Member) bool {
+func (s *upgradeScript) promote(ctx context.Context) error {
+	awake := func(m InventoryEntry) bool {
 		v, _ := s.states.of(s.st.Recorder, rolloutResource, m.Key())
-		return !m.frozen() && !v.Is("InvalidSpec", "True")
+		return !m.isSpecPaused() && !v.HasCondition("InvalidSpec", "True")
 	}
-	err := s.await(ctx, "every Rollout promoted", s.chosen(awake), func(_ Member, v *series.View) bool { return healthy(v) }, s.promotion(ctx))
+	err := s.await(ctx, "every Rollout promoted", s.filterMembers(awake), func(_ InventoryEntry, v *series.View) bool { return isHealthy(v) }, s.newPromoter(ctx))
 	if err != nil {
 		return err
 	}
-	return s.calm(ctx)
+	return s.waitUntilIdle(ctx)
 }
 
-func (s *script) patch(ctx context.Context, version, kind, namespace, name string, how types.PatchType, body string) error {
-	o := bulkapply.Bare(version, kind, namespace, name)
+func (s *upgradeScript) patch(ctx context.Context, version, kind, namespace, name string, how types.PatchType, body string) error {
+	o := bulkapply.NewEmptyObject(version, kind, namespace, name)
 	if err := s.st.Client.Patch(ctx, o, client.RawPatch(how, []byte(body))); err != nil {
 		return fmt.Errorf("patching %s %s/%s: %w", kind, namespace, name, err)
 	}
@@ -235,6 +235,6 @@ func (s *script) patch(ctx context.Context, version, kind, namespace, name strin
 }
 
 // isSettled reports whether a Rollout's phase is Healthy, Paused or Degraded.
-func settled(v *series.View) bool {
+func isSettled(v *series.View) bool {
 	return slices.Contains([]string{"Healthy", "Paused", "Degraded"}, v.Status.Phase)
 }

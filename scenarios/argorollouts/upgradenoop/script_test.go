@@ -19,7 +19,7 @@ func view(t *testing.T, body string) *series.View {
 
 // TestUpdateCompletionIsReadFromStatus covers the moment when the controller has written the new
 // revision but the status still describes the old one.
-func TestAnUpdateIsOverWhenItsStatusSaysSo(t *testing.T) {
+func TestUpdateCompletionIsReadFromStatus(t *testing.T) {
 	t.Parallel()
 	before := view(t, `{"metadata":{"annotations":{"rollout.argoproj.io/revision":"1"}},"status":{"phase":"Healthy","currentPodHash":"a","stableRS":"a"}}`)
 	for name, c := range map[string]struct {
@@ -30,7 +30,7 @@ func TestAnUpdateIsOverWhenItsStatusSaysSo(t *testing.T) {
 		"under way":          {`{"metadata":{"annotations":{"rollout.argoproj.io/revision":"2"}},"status":{"phase":"Progressing","currentPodHash":"b","stableRS":"a"}}`, false},
 		"promoted":           {`{"metadata":{"annotations":{"rollout.argoproj.io/revision":"2"}},"status":{"phase":"Healthy","currentPodHash":"b","stableRS":"b"}}`, true},
 	} {
-		if now := view(t, c.body); (noticed(before, now) && healthy(now)) != c.want {
+		if now := view(t, c.body); (updateStarted(before, now) && isHealthy(now)) != c.want {
 			t.Errorf("%s: over %t, want %t", name, !c.want, c.want)
 		}
 	}
@@ -49,7 +49,7 @@ func TestALongScaleDownDelayIsNotWaitedFor(t *testing.T) {
 		"stays":                 {`{"spec":{"replicas":6}}`, false},
 		"nobody knows how long": {`{"metadata":{"annotations":{"scale-down-deadline":"soon"}},"spec":{"replicas":6}}`, true},
 	} {
-		if got := leaves(view(t, c.body), end); got != c.want {
+		if got := scalesDownBefore(view(t, c.body), end); got != c.want {
 			t.Errorf("%s: %t, want %t", name, got, c.want)
 		}
 	}

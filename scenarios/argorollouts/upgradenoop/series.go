@@ -56,16 +56,16 @@ const deadlineAnnotation = "scale-down-deadline"
 func definitions() []series.Definition {
 	gone := series.Text("")
 	rollout := func(name string, value func(*series.View) series.Value) series.Definition {
-		return series.Definition{Name: name, Each: &series.EachObject{Resource: rolloutResource, Gone: &gone, Value: func(v *series.View) (series.Value, bool) { return value(v), true }}}
+		return series.Definition{Name: name, Each: &series.EachObject{Resource: rolloutResource, Deleted: &gone, Value: func(v *series.View) (series.Value, bool) { return value(v), true }}}
 	}
 	owned := func(name, resource, kind string, value func(*series.View, string) series.Value) series.Definition {
-		return series.Definition{Name: name, Each: &series.EachObject{Resource: resource, Gone: &gone, Value: func(v *series.View) (series.Value, bool) {
+		return series.Definition{Name: name, Each: &series.EachObject{Resource: resource, Deleted: &gone, Value: func(v *series.View) (series.Value, bool) {
 			owner := ownerOf(v, kind)
 			return value(v, owner), owner != ""
 		}}}
 	}
 	route := func(name, resource string, value func(*series.View) string) series.Definition {
-		return series.Definition{Name: name, Each: &series.EachObject{Resource: resource, Gone: &gone, Value: func(v *series.View) (series.Value, bool) {
+		return series.Definition{Name: name, Each: &series.EachObject{Resource: resource, Deleted: &gone, Value: func(v *series.View) (series.Value, bool) {
 			return series.Text(value(v)), true
 		}}}
 	}
@@ -91,10 +91,10 @@ func definitions() []series.Definition {
 		route(seriesSelector, "services", func(v *series.View) string { return string(v.Spec.Selector) }),
 		route(seriesRoutes, "virtualservices.networking.istio.io", routes),
 		route(seriesSubsets, "destinationrules.networking.istio.io", subsets),
-		{Name: seriesRejected, Log: &series.FromLog{Component: bulkapply.Rejected, Match: everything}},
+		{Name: seriesRejected, Log: &series.FromLog{Component: bulkapply.RejectionLogName, Match: everything}},
 		{Name: seriesLost, Log: &series.FromLog{Component: logLost, Match: everything}},
-		{Name: seriesDisturbed, Unit: "Rollouts", Doc: guardSentence, Sample: &series.FromSample{Series: seriesDisturbed}},
-		{Name: seriesLostSum, Unit: "fields", Doc: lostSentence, Sample: &series.FromSample{Series: seriesLostSum}},
+		{Name: seriesDisturbed, Unit: "Rollouts", Doc: disturbedDescription, Sample: &series.FromSample{Series: seriesDisturbed}},
+		{Name: seriesLostSum, Unit: "fields", Doc: lostFieldsDescription, Sample: &series.FromSample{Series: seriesLostSum}},
 	}
 }
 

@@ -10,22 +10,22 @@ import (
 
 // tables reports the upgrade's effect: the affected Rollouts with advice, a count of the others,
 // and whatever could not be tested.
-func (k *key) tables() []judge.Table {
+func (k *predictor) tables() []judge.Table {
 	var out []judge.Table
-	for i, l := range k.legs {
-		out = append(out, k.touchedBy(i, l)...)
+	for i, l := range k.upgrades {
+		out = append(out, k.affectedTables(i, l)...)
 	}
 	again := judge.Table{Title: "Begin again when their manifest is applied under the last version", Head: []string{"rollout", "place", "why"}}
-	for _, c := range k.fates {
-		if !c.doubtful() && c.again.Effect != rollouts.Untouched {
-			again.Rows = append(again.Rows, []string{c.Key(), c.Place, c.again.Why})
+	for _, c := range k.predictions {
+		if !c.isUntestable() && c.onReapply.Effect != rollouts.Untouched {
+			again.Rows = append(again.Rows, []string{c.Key(), c.Location, c.onReapply.Why})
 		}
 	}
-	not := judge.Table{Title: fmt.Sprintf("Not tested: %d of %d Rollouts", len(k.untested()), len(k.fates)), Head: []string{"rollout", "place", "why"}}
+	not := judge.Table{Title: fmt.Sprintf("Not tested: %d of %d Rollouts", len(k.untested()), len(k.predictions)), Head: []string{"rollout", "place", "why"}}
 	for _, c := range k.untested() {
-		not.Rows = append(not.Rows, []string{c.Key(), c.Place, c.Doubt})
+		not.Rows = append(not.Rows, []string{c.Key(), c.Location, c.UntestableReason})
 	}
-	unread := judge.Table{Title: "Not part of the run", Head: []string{"place", "what"}, Rows: k.unread()}
+	unread := judge.Table{Title: "Not part of the run", Head: []string{"place", "what"}, Rows: k.unloadedRows()}
 	for _, t := range []judge.Table{again, not, unread} {
 		if len(t.Rows) > 0 {
 			out = append(out, t)
@@ -36,7 +36,7 @@ func (k *key) tables() []judge.Table {
 
 // unloadedRows lists each manifest problem, and one row per kind that was not loaded. Grouping by
 // kind matters because a full cluster export contains hundreds of pods.
-func (k *key) unread() [][]string {
+func (k *predictor) unloadedRows() [][]string {
 	var out [][]string
 	for _, r := range k.Inventory.Problems {
 		out = append(out, []string{r.Place, r.Text})
@@ -58,16 +58,16 @@ func (k *key) unread() [][]string {
 }
 
 // affectedTables lists the Rollouts that one upgrade affects, and advice for each cause.
-func (k *key) touchedBy(i int, l leg) []judge.Table {
-	touched := judge.Table{Title: fmt.Sprintf("Touched %s: %d of %d Rollouts (%s)", l.step("by"), len(k.touched(i)), len(k.fates), predicted(k.fates, i))}
+func (k *predictor) affectedTables(i int, l upgrade) []judge.Table {
+	touched := judge.Table{Title: fmt.Sprintf("Touched %s: %d of %d Rollouts (%s)", l.step("by"), len(k.affected(i)), len(k.predictions), summarizePredictions(k.predictions, i))}
 	if k.tested() == 0 {
 		touched.Title = fmt.Sprintf("Touched %s: not known, as no Rollout can be tested", l.step("by"))
 	}
 	causes := judge.Table{Title: "What to do", Head: []string{"becomes", "why", "to avoid or schedule it"}}
 	seen := map[string]bool{}
-	for _, c := range k.touched(i) {
-		cause := []string{string(c.legs[i].Effect), c.legs[i].Why, c.advice(i)}
-		touched.Rows = append(touched.Rows, []string{c.Key(), c.Place, cause[0], c.Strategy, state(c.Member), strings.Join(c.Features, ", ")})
+	for _, c := range k.affected(i) {
+		cause := []string{string(c.effects[i].Effect), c.effects[i].Why, c.advice(i)}
+		touched.Rows = append(touched.Rows, []string{c.Key(), c.Location, cause[0], c.Strategy, state(c.InventoryEntry), strings.Join(c.Features, ", ")})
 		if id := strings.Join(cause, "\n"); !seen[id] {
 			seen[id] = true
 			causes.Rows = append(causes.Rows, cause)
@@ -82,17 +82,17 @@ func (k *key) touchedBy(i int, l leg) []judge.Table {
 
 // advice returns how a team can avoid or schedule the upgrade's effect on its Rollout, or "" if
 // there is no effect. A redeployment behaves like any other update.
-func (c course) advice(leg int) string {
+func (c rolloutPrediction) advice(upgradeIndex int) string {
 	const schedule = "change the version when an update of it suits: it goes through its steps, pauses and analyses"
-	if c.doubtful() {
+	if c.isUntestable() {
 		return ""
 	}
-	switch effect := c.legs[leg].Effect; {
+	switch effect := c.effects[upgradeIndex].Effect; {
 	case effect == rollouts.Redeployed && c.Edited:
 		return "release it anew before, with the edit in the Rollout's template and not in its ReplicaSet's; or " + schedule
 	case effect == rollouts.Redeployed:
 		return "before, release it with the rule in the template's own podAntiAffinity, in place of the strategy's antiAffinity; or " + schedule
-	case effect == rollouts.Reverted && c.Twin && leg == 0:
+	case effect == rollouts.Reverted && c.Twin && upgradeIndex == 0:
 		return "before, delete the older ReplicaSet with the same template; or " + schedule
 	case effect == rollouts.Reverted:
 		return schedule
@@ -106,7 +106,7 @@ func (c course) advice(leg int) string {
 	return ""
 }
 
-func state(m Member) string {
+func state(m InventoryEntry) string {
 	switch {
 	case m.Paused:
 		return "paused"

@@ -14,11 +14,11 @@ import (
 )
 
 // plannedParams returns the defaults with change applied, loaded and validated as planning does.
-func planned(t testing.TB, change func(*Params)) *Params {
+func plannedParams(t testing.TB, change func(*Params)) *Params {
 	t.Helper()
 	p := Scenario{}.Defaults().(*Params)
 	change(p)
-	if err := (Scenario{}).Load(p, nowhere); err != nil {
+	if err := (Scenario{}).Load(p, noDirectory); err != nil {
 		t.Fatal(err)
 	}
 	if err := (Scenario{}).Check(p, nil); err != nil {
@@ -40,31 +40,31 @@ func pairs(yield func(name string, from, to string, back bool)) {
 	}
 }
 
-func TestEveryPredictionHasItsSeriesAndItsBasis(t *testing.T) {
+func TestPredictionsUseDefinedSeriesAndCiteSources(t *testing.T) {
 	t.Parallel()
 	pairs(func(name, from, to string, back bool) {
-		p := planned(t, func(p *Params) { p.From, p.To, p.Back = from, to, back })
-		prediction, err := Scenario{}.Predict(scenario.Input{Params: p, On: cluster.Offered(cluster.Embedded)})
+		p := plannedParams(t, func(p *Params) { p.From, p.To, p.Back = from, to, back })
+		prediction, err := Scenario{}.Predict(scenario.Input{Params: p, Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
 		if err != nil {
 			t.Fatal(err)
 		}
-		scenariotest.ReadsDefinedSeries(t, name, prediction)
-		scenariotest.HasBasis(t, name, prediction)
+		scenariotest.CheckSeriesDefined(t, name, prediction)
+		scenariotest.CheckWellFormed(t, name, prediction)
 	})
 }
 
 // affectedRollouts returns the predicted effect of an upgrade on each Rollout that it affects.
-func touched(k *key, leg int) map[string]rollouts.Effect {
+func affectedRollouts(k *predictor, upgradeIndex int) map[string]rollouts.Effect {
 	out := map[string]rollouts.Effect{}
-	for _, c := range k.fates {
-		if c.legs[leg].Effect != rollouts.Untouched {
-			out[c.Name] = c.legs[leg].Effect
+	for _, c := range k.predictions {
+		if c.effects[upgradeIndex].Effect != rollouts.Untouched {
+			out[c.Name] = c.effects[upgradeIndex].Effect
 		}
 	}
 	return out
 }
 
-func TestTheGeneratedFleetHasSomeOfEachEffect(t *testing.T) {
+func TestGeneratedRolloutsCoverEachEffect(t *testing.T) {
 	t.Parallel()
 	up := map[string]rollouts.Effect{
 		"required": rollouts.Rewritten, "preferred-beside-own": rollouts.Rewritten, "preferred": rollouts.Redeployed, "preferred-steps": rollouts.Redeployed, "preferred-paused": rollouts.Redeployed,
@@ -92,22 +92,22 @@ func TestTheGeneratedFleetHasSomeOfEachEffect(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			k := newKey(planned(t, func(p *Params) { p.From, p.To, p.Back = c.from, c.to, true }))
-			if got := touched(k, c.leg); !maps.Equal(got, c.want) {
+			k := newPredictor(plannedParams(t, func(p *Params) { p.From, p.To, p.Back = c.from, c.to, true }))
+			if got := affectedRollouts(k, c.leg); !maps.Equal(got, c.want) {
 				t.Errorf("touched %v, want %v", got, c.want)
 			}
 		})
 	}
 }
 
-func TestTheGeneratedFleetIsComplete(t *testing.T) {
+func TestGeneratedManifestsAreValid(t *testing.T) {
 	t.Parallel()
-	p := planned(t, func(*Params) {})
+	p := plannedParams(t, func(*Params) {})
 	if n := len(p.Inventory.Members); n < 25 || len(p.Inventory.Problems) > 0 || len(p.Inventory.Unknown) > 0 {
 		t.Errorf("%d Rollouts, problems %v, unknown %v", n, p.Inventory.Problems, p.Inventory.Unknown)
 	}
 	for _, m := range p.Inventory.Members {
-		if m.Doubt != "" || m.Paused && !m.Pauses || m.Pauses && !m.Paused && slices.Contains(m.Features, fatePaused) {
+		if m.UntestableReason != "" || m.Paused && !m.Pauses || m.Pauses && !m.Paused && slices.Contains(m.Features, setupPaused) {
 			t.Errorf("%+v", m)
 		}
 	}
@@ -126,7 +126,7 @@ func TestReleasesAreEachVersionOnce(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeUsedIsRefused(t *testing.T) {
+func TestInvalidParametersAreRejected(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		change func(*Params)
@@ -145,8 +145,8 @@ func TestWhatCannotBeUsedIsRefused(t *testing.T) {
 		}
 	}
 	p := Scenario{}.Defaults().(*Params)
-	p.Fleet = "no such directory"
-	if err, ok := (Scenario{}).Load(p, nowhere).(*scenario.FieldError); !ok || err.Field != "fleet" {
+	p.ManifestPath = "no such directory"
+	if err, ok := (Scenario{}).Load(p, noDirectory).(*scenario.FieldError); !ok || err.Field != "fleet" {
 		t.Errorf("a directory that is not there: %v", err)
 	}
 }

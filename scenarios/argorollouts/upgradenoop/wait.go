@@ -13,15 +13,15 @@ import (
 )
 
 // objectCache caches decoded objects, so that each resourceVersion is decoded once.
-type states struct{ known map[string]known }
+type objectCache struct{ known map[string]cachedObject }
 
-type known struct {
+type cachedObject struct {
 	rv   uint64
 	view series.View
 }
 
 // of returns the latest recorded state of the object with the given "namespace/name" key.
-func (s *states) of(rec *recorder.Recorder, resource, key string) (series.View, bool) {
+func (s *objectCache) of(rec *recorder.Recorder, resource, key string) (series.View, bool) {
 	namespace, name, _ := strings.Cut(key, "/")
 	for _, o := range rec.Objects(resource, namespace) {
 		if o.Name == name {
@@ -31,24 +31,24 @@ func (s *states) of(rec *recorder.Recorder, resource, key string) (series.View, 
 	return series.View{}, false
 }
 
-func (s *states) read(resource string, o recorder.State) series.View {
+func (s *objectCache) read(resource string, o recorder.ObjectState) series.View {
 	id := resource + "/" + o.Namespace + "/" + o.Name
 	if was, ok := s.known[id]; ok && was.rv == o.RV {
 		return was.view
 	}
-	now := known{rv: o.RV}
+	now := cachedObject{rv: o.RV}
 	if err := json.Unmarshal(o.Body, &now.view); err != nil {
 		return series.View{} // not cached, so the next call tries again
 	}
 	if s.known == nil {
-		s.known = map[string]known{}
+		s.known = map[string]cachedObject{}
 	}
 	s.known[id] = now
 	return now.view
 }
 
 // all returns the latest recorded state of each Rollout by "namespace/name".
-func (s *states) all(rec *recorder.Recorder) map[string]series.View {
+func (s *objectCache) all(rec *recorder.Recorder) map[string]series.View {
 	out := map[string]series.View{}
 	for _, o := range rec.Objects(rolloutResource, "") {
 		out[o.Namespace+"/"+o.Name] = s.read(rolloutResource, o)
@@ -58,7 +58,7 @@ func (s *states) all(rec *recorder.Recorder) map[string]series.View {
 
 // await waits until every given Rollout satisfies is. It calls help, if not nil, for each one that
 // does not yet. It skips untestable and rejected Rollouts.
-func (s *script) await(ctx context.Context, what string, members []Member, is func(Member, *series.View) bool, help func(Member, *series.View) error) error {
+func (s *upgradeScript) await(ctx context.Context, what string, members []InventoryEntry, is func(InventoryEntry, *series.View) bool, help func(InventoryEntry, *series.View) error) error {
 	begin := s.st.Clock.Now()
 	if err := s.st.Recorder.Sync(ctx, rolloutResource); err != nil {
 		return err
@@ -68,7 +68,7 @@ func (s *script) await(ctx context.Context, what string, members []Member, is fu
 		now := s.states.all(s.st.Recorder)
 		for _, m := range members {
 			v, there := now[m.Key()]
-			if !there || m.Doubt != "" || is(m, &v) {
+			if !there || m.UntestableReason != "" || is(m, &v) {
 				continue
 			}
 			missing = fmt.Sprintf("%s is %s: %s", m.Key(), v.Status.Phase, v.Status.Message)
@@ -85,7 +85,7 @@ func (s *script) await(ctx context.Context, what string, members []Member, is fu
 		if s.st.Clock.Since(begin) > s.limit() {
 			return fmt.Errorf("%s: %w within %s: %s", what, driver.ErrNotReached, s.limit(), missing)
 		}
-		if err := s.st.Pass(ctx, look); err != nil {
+		if err := s.st.Sleep(ctx, pollInterval); err != nil {
 			return err
 		}
 	}
@@ -93,7 +93,7 @@ func (s *script) await(ctx context.Context, what string, members []Member, is fu
 
 // waitUntilIdle waits until every Rollout has settled and no Rollout, ReplicaSet or pod has changed
 // for Params.IdlePeriod.
-func (s *script) calm(ctx context.Context) error {
+func (s *upgradeScript) waitUntilIdle(ctx context.Context) error {
 	begin, since, newest := s.st.Clock.Now(), s.st.Clock.Now(), uint64(0)
 	end := begin.Add(s.limit())
 	if err := s.st.Recorder.Sync(ctx); err != nil {
@@ -106,13 +106,13 @@ func (s *script) calm(ctx context.Context) error {
 				now = max(now, o.RV)
 			}
 		}
-		if now != newest || !s.atRest(end) {
+		if now != newest || !s.isIdle(end) {
 			newest, since = now, s.st.Clock.Now()
 		}
-		if s.st.Clock.Since(since) >= s.Calm.Std() {
+		if s.st.Clock.Since(since) >= s.IdlePeriod.Std() {
 			return nil
 		}
-		if err := s.st.Pass(ctx, look); err != nil {
+		if err := s.st.Sleep(ctx, pollInterval); err != nil {
 			return err
 		}
 	}
@@ -121,15 +121,15 @@ func (s *script) calm(ctx context.Context) error {
 
 // isIdle reports whether every Rollout has settled and no ReplicaSet is due to scale down before
 // end.
-func (s *script) atRest(end time.Time) bool {
+func (s *upgradeScript) isIdle(end time.Time) bool {
 	now := s.states.all(s.st.Recorder)
 	for _, m := range s.members {
-		if v, there := now[m.Key()]; there && m.Doubt == "" && !settled(&v) {
+		if v, there := now[m.Key()]; there && m.UntestableReason == "" && !isSettled(&v) {
 			return false
 		}
 	}
 	for _, o := range s.st.Recorder.Objects(setResource, "") {
-		if v := s.states.read(setResource, o); leaves(&v, end) {
+		if v := s.states.read(setResource, o); scalesDownBefore(&v, end) {
 			return false
 		}
 	}
@@ -138,7 +138,7 @@ func (s *script) atRest(end time.Time) bool {
 
 // scalesDownBefore reports whether a ReplicaSet with pods has a scale-down deadline before the
 // given time. Later deadlines are not waited for, because scaleDownDelaySeconds can be hours.
-func leaves(v *series.View, before time.Time) bool {
+func scalesDownBefore(v *series.View, before time.Time) bool {
 	deadline := v.Metadata.Annotations[deadlineAnnotation]
 	if deadline == "" || v.Spec.Replicas == nil || *v.Spec.Replicas == 0 {
 		return false

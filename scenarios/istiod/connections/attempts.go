@@ -10,7 +10,7 @@ import (
 )
 
 // attempts converts the recorded connection attempts to the model's replica indexes and times.
-func (f Fleet) attempts(fleet *series.Fleet, replicas []presence, window series.Interval) []connmodel.Attempt {
+func (f MeshParams) attempts(fleet *series.ConnectionHistory, replicas []readyPeriod, window series.Interval) []connmodel.Attempt {
 	var out []connmodel.Attempt
 	for i, r := range replicas {
 		for _, a := range f.attemptsTo(r.name, fleet.Attempts) {
@@ -24,30 +24,30 @@ func (f Fleet) attempts(fleet *series.Fleet, replicas []presence, window series.
 // attemptsTo returns the attempts to one replica, in recording time. The model may admit an attempt
 // that was rejected, or the reverse, so each attempt borrows the missing timings from the nearest
 // one with the opposite result.
-func (f Fleet) attemptsTo(name string, all []series.Attempt) []connmodel.Attempt {
+func (f MeshParams) attemptsTo(name string, all []series.Attempt) []connmodel.Attempt {
 	var refused, admitted []connmodel.Attempt
 	for _, a := range all {
 		one := connmodel.Attempt{At: a.From, Accepted: a.Accepted - a.From}
 		switch {
 		case a.Replica != name:
 		case a.Admitted:
-			one.Answer = a.To - a.Accepted
+			one.FirstResponse = a.To - a.Accepted
 			admitted = append(admitted, one)
 		default:
 			one.Refusal = a.To - a.Accepted
 			refused = append(refused, one)
 		}
 	}
-	refusals := connmodel.ByBegin(refused)
-	f.limit(admitted, refusals)
-	admissions := connmodel.ByBegin(admitted)
+	refusals := connmodel.SortByStart(refused)
+	f.splitAdmissionDelay(admitted, refusals)
+	admissions := connmodel.SortByStart(admitted)
 	for i := range refused {
 		a, like := &refused[i], admissions.Nearest(refused[i].At)
-		a.Held = min(like.Held, a.Refusal)
-		a.Refusal, a.Admitted, a.Answer = a.Refusal-a.Held, like.Admitted, like.Answer
+		a.LimiterDelay = min(like.LimiterDelay, a.Refusal)
+		a.Refusal, a.Admitted, a.FirstResponse = a.Refusal-a.LimiterDelay, like.Admitted, like.FirstResponse
 	}
 	for i, a := range admitted {
-		admitted[i].Refusal = max(0, refusals.Nearest(a.At).Refusal-a.Held)
+		admitted[i].Refusal = max(0, refusals.Nearest(a.At).Refusal-a.LimiterDelay)
 	}
 	return append(refused, admitted...)
 }
@@ -57,29 +57,29 @@ func (f Fleet) attemptsTo(name string, all []series.Attempt) []connmodel.Attempt
 // interval. A CPU-starved replica handles streams in any order, so the nth admission is paired with
 // the nth response. It also reaches the limiter late: as late as the responses allow, but no later
 // than a rejection at that time took, since rejections wait only for the machine.
-func (f Fleet) limit(admitted []connmodel.Attempt, refusals connmodel.Timeline) {
+func (f MeshParams) splitAdmissionDelay(admitted []connmodel.Attempt, refusals connmodel.Timeline) {
 	slices.SortStableFunc(admitted, func(a, b connmodel.Attempt) int { return cmp.Compare(a.At+a.Accepted, b.At+b.Accepted) })
-	interval := time.Duration(float64(time.Second) / f.Limit())
-	answered, latest := answers(admitted, interval)
+	interval := time.Duration(float64(time.Second) / f.EffectiveRequestLimit())
+	answered, latest := responseTimes(admitted, interval)
 	next := time.Duration(0)
 	for i := range admitted {
 		a := &admitted[i]
 		accepted := a.At + a.Accepted
-		if like := refusals.Nearest(a.At); (like.At - a.At).Abs() < admission {
-			a.Held = max(0, min(like.Refusal, latest[i]-accepted))
+		if like := refusals.Nearest(a.At); (like.At - a.At).Abs() < maxAdmissionDelay {
+			a.LimiterDelay = max(0, min(like.Refusal, latest[i]-accepted))
 		}
-		asked := accepted + a.Held
-		a.Admitted = min(max(asked, next), asked+admission, answered[i])
-		a.Answer = answered[i] - a.Admitted
+		asked := accepted + a.LimiterDelay
+		a.Admitted = min(max(asked, next), asked+maxAdmissionDelay, answered[i])
+		a.FirstResponse = answered[i] - a.Admitted
 		next = a.Admitted + interval
 	}
 }
 
 // responseTimes returns the sorted response times and the latest possible admission time for each:
 // before its response, and at least one interval before the next admission.
-func answers(admitted []connmodel.Attempt, interval time.Duration) (answered, latest []time.Duration) {
+func responseTimes(admitted []connmodel.Attempt, interval time.Duration) (answered, latest []time.Duration) {
 	for _, a := range admitted {
-		answered = append(answered, a.At+a.Accepted+a.Answer)
+		answered = append(answered, a.At+a.Accepted+a.FirstResponse)
 	}
 	slices.Sort(answered)
 	latest = slices.Clone(answered)

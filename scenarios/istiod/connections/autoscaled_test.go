@@ -9,11 +9,11 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 )
 
-func TestWhatIsLikelyHoldsForNearlyAllDraws(t *testing.T) {
+func TestLikelyRangeCoversNearlyAllDraws(t *testing.T) {
 	t.Parallel()
 	draw := rand.New(rand.NewPCG(1, 2))
 	for _, chances := range [][]float64{{0.5}, {0.1, 0.1, 0.1}, {0, 1}, {0.9, 0.5, 0.3, 0.3, 0.01}, {0.0001}} {
-		least, most := likely(chances)
+		lower, upper := likelyRange(chances)
 		const draws = 20_000
 		off := 0
 		for range draws {
@@ -23,12 +23,12 @@ func TestWhatIsLikelyHoldsForNearlyAllDraws(t *testing.T) {
 					n++
 				}
 			}
-			if n < least || n > most {
+			if n < lower || n > upper {
 				off++
 			}
 		}
-		if got := float64(off) / draws; got > surprise*2 {
-			t.Errorf("%v: %d to %d, and %.2f %% are outside", chances, least, most, 100*got)
+		if got := float64(off) / draws; got > significance*2 {
+			t.Errorf("%v: %d to %d, and %.2f %% are outside", chances, lower, upper, 100*got)
 		}
 	}
 }
@@ -49,7 +49,7 @@ func TestTheStormDoublesTheReplicas(t *testing.T) {
 	} {
 		p := AutoscaledScenario{}.Defaults().(*AutoscaledParams)
 		c.change(p)
-		got := p.up()
+		got := p.scaleUpSizes()
 		if len(got) != len(c.up) || got[len(got)-1] != c.up[len(c.up)-1] {
 			t.Errorf("%s: %v, want %v", name, got, c.up)
 		}
@@ -63,9 +63,9 @@ func TestTheStormDoublesTheReplicas(t *testing.T) {
 func TestAReplicaThatStaysGetsAConnection(t *testing.T) {
 	t.Parallel()
 	p := AutoscaledScenario{}.Defaults().(*AutoscaledParams)
-	short := p.chance()[0]
+	short := p.unusedProbabilities()[0]
 	p.Stabilize = -1
-	if long := p.chance()[0]; long >= short || short > 0.5 || math.IsNaN(long) {
+	if long := p.unusedProbabilities()[0]; long >= short || short > 0.5 || math.IsNaN(long) {
 		t.Errorf("%g for 5 s of memory and %g for five minutes", short, long)
 	}
 }

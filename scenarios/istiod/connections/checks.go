@@ -12,12 +12,12 @@ import (
 )
 
 // inconclusive returns the finding for a recording with too little data to simulate.
-func untold(err error) judge.Finding {
+func inconclusive(err error) judge.Finding {
 	return judge.Finding{Status: judge.Inconclusive, Observed: "-", Why: err.Error()}
 }
 
 // curveCheck compares a series with the band of the model's runs at each sample time.
-type curve struct {
+type curveCheck struct {
 	replay *replay
 	metric connmodel.Metric
 	series string
@@ -27,31 +27,31 @@ type curve struct {
 	predicted string
 }
 
-func (c curve) Predicted() string { return c.predicted }
-func (c curve) Series() []string  { return []string{c.series} }
+func (c curveCheck) Predicted() string { return c.predicted }
+func (c curveCheck) Series() []string  { return []string{c.series} }
 
 // Eval passes unless the series deviates for longer or further than 99.9 % of the model's own runs
 // do.
-func (c curve) Eval(set *series.Set) (judge.Finding, error) {
+func (c curveCheck) Eval(set *series.Set) (judge.Finding, error) {
 	s, err := set.Get(c.series)
 	if err != nil {
 		return judge.Finding{}, err
 	}
-	if err := c.replay.over(set); err != nil {
-		return untold(err), nil
+	if err := c.replay.load(set); err != nil {
+		return inconclusive(err), nil
 	}
 	in, ok := set.Resolve(c.window)
 	if !ok {
-		return untold(fmt.Errorf("the script did not reach the end of %q", c.window.To)), nil
+		return inconclusive(fmt.Errorf("the script did not reach the end of %q", c.window.To)), nil
 	}
 	observed := c.replay.observed(s, in, c.scale)
 	if len(observed) == 0 {
-		return untold(fmt.Errorf("%s has no value inside the window", c.series)), nil
+		return inconclusive(fmt.Errorf("%s has no value inside the window", c.series)), nil
 	}
-	return c.replay.weigh(func(bands *connmodel.Bands) (judge.Finding, bool, error) { return c.hold(observed, bands) })
+	return c.replay.compareWithRecheck(func(bands *connmodel.Bands) (judge.Finding, bool, error) { return c.compare(observed, bands) })
 }
 
-func (c curve) hold(observed []connmodel.Observation, bands *connmodel.Bands) (f judge.Finding, chance bool, err error) {
+func (c curveCheck) compare(observed []connmodel.Observation, bands *connmodel.Bands) (f judge.Finding, chance bool, err error) {
 	out, err := bands.Check(c.metric, observed)
 	if err != nil {
 		return f, false, err
@@ -61,19 +61,19 @@ func (c curve) hold(observed []connmodel.Observation, bands *connmodel.Bands) (f
 		"%.1f sd off the model throughout, %.1f at most", out.Scatter, out.Distance)}
 	if !out.Inside {
 		f.Status, f.Why = judge.Broken, fmt.Sprintf("%d readings are %.2f standard deviations off throughout, and %.2f at most: %s was %s where the model has %s (99.9 %% of %d runs of it are at most %.2f and %.2f off)",
-			len(observed), out.Scatter, out.Distance, c.series, c.say(out.Worst.Value), c.say(out.WorstBand.Mean), bands.Runs, out.Tolerance.Scatter, out.Tolerance.Distance)
+			len(observed), out.Scatter, out.Distance, c.series, c.format(out.Worst.Value), c.format(out.WorstBand.Mean), bands.Runs, out.Tolerance.Scatter, out.Tolerance.Distance)
 	}
-	return f, out.Chance, nil
+	return f, out.WithinChance, nil
 }
 
-func (c curve) say(v float64) string { return fmt.Sprintf("%.3g", v/c.scale) }
+func (c curveCheck) format(v float64) string { return fmt.Sprintf("%.3g", v/c.scale) }
 
 // rareOneIn is the threshold for rare results: one that occurs in more than 1 of this many model
 // runs is accepted.
-const usual = 500
+const rareOneIn = 500
 
 // scalarCheck compares one number from the run with its distribution over the model's runs.
-type quantity struct {
+type scalarCheck struct {
 	replay *replay
 	unit   string
 	// early and late are the tolerances below and above, in the check's unit. For example, an
@@ -88,58 +88,58 @@ type quantity struct {
 	predicted string
 }
 
-func (q quantity) Predicted() string { return q.predicted }
-func (q quantity) Series() []string  { return nil }
+func (q scalarCheck) Predicted() string { return q.predicted }
+func (q scalarCheck) Series() []string  { return nil }
 
-func (q quantity) Eval(set *series.Set) (judge.Finding, error) {
-	if err := q.replay.over(set); err != nil {
-		return untold(err), nil
+func (q scalarCheck) Eval(set *series.Set) (judge.Finding, error) {
+	if err := q.replay.load(set); err != nil {
+		return inconclusive(err), nil
 	}
-	return q.replay.weigh(func(bands *connmodel.Bands) (judge.Finding, bool, error) {
-		f, chance := q.hold(set, bands)
+	return q.replay.compareWithRecheck(func(bands *connmodel.Bands) (judge.Finding, bool, error) {
+		f, chance := q.compare(set, bands)
 		return f, chance, nil
 	})
 }
 
-func (q quantity) hold(set *series.Set, bands *connmodel.Bands) (f judge.Finding, chance bool) {
+func (q scalarCheck) compare(set *series.Set, bands *connmodel.Bands) (f judge.Finding, chance bool) {
 	sample := q.sample(bands)
 	value, missing, samples := q.observe(set)
 	from := q.begin(set)
-	least, most := sample.Usual()
-	model := fmt.Sprintf("between %s and %s", q.say(least-from), q.say(most-from))
+	lower, upper := sample.UsualRange()
+	model := fmt.Sprintf("between %s and %s", q.format(lower-from), q.format(upper-from))
 	switch {
-	case math.IsInf(least, 1):
+	case math.IsInf(lower, 1):
 		model = "not by the end"
-	case math.IsInf(most, 1):
-		model = fmt.Sprintf("from %s on, and in %d of %d runs not by the end", q.say(least-from), sample.Missing, bands.Runs)
+	case math.IsInf(upper, 1):
+		model = fmt.Sprintf("from %s on, and in %d of %d runs not by the end", q.format(lower-from), sample.Missing, bands.Runs)
 	}
-	f = judge.Finding{Status: judge.Held, Samples: samples, Observed: cmp.Or(missing, q.say(value-from))}
+	f = judge.Finding{Status: judge.Held, Samples: samples, Observed: cmp.Or(missing, q.format(value-from))}
 	switch {
-	case missing != "" && sample.Missing > bands.Runs/usual: // some model runs have no value either
+	case missing != "" && sample.Missing > bands.Runs/rareOneIn: // some model runs have no value either
 	case missing != "":
 		f.Status, f.Why, chance = judge.Broken, "the model has it "+model, sample.Missing > 0
-	case !q.within(value, least, most):
+	case !q.within(value, lower, upper):
 		f.Status, f.Why = judge.Broken, fmt.Sprintf("%s, and the model with the same replicas has it %s", f.Observed, model)
-		low, high := sample.Reach()
+		low, high := sample.ExtremeRange()
 		chance = q.within(value, low, high)
 	}
 	return f, chance
 }
 
 // within reports whether value is between low and high, allowing for the tolerances.
-func (q quantity) within(value, low, high float64) bool {
+func (q scalarCheck) within(value, low, high float64) bool {
 	return value >= low-q.early && value <= high+q.late
 }
 
 // begin returns the start of the step q.since, in seconds of model time.
-func (q quantity) begin(set *series.Set) float64 {
+func (q scalarCheck) begin(set *series.Set) float64 {
 	if step := set.Step(q.since); step != nil {
 		return (step.Begin - q.replay.window.From).Seconds()
 	}
 	return 0
 }
 
-func (q quantity) say(v float64) string {
+func (q scalarCheck) format(v float64) string {
 	if q.unit == "" {
 		return fmt.Sprintf("%.4g", v)
 	}
@@ -148,7 +148,7 @@ func (q quantity) say(v float64) string {
 
 // lifetimeCheck compares connection lifetimes with the range that the maximum connection age
 // allows.
-type lives struct {
+type lifetimeCheck struct {
 	replay *replay
 	life   connmodel.Lifetime
 }
@@ -156,53 +156,53 @@ type lives struct {
 const (
 	// maxAdmissionDelay allows for the request limit (WaitForRequestLimit). A connection ages from
 	// when it is accepted, but is observed only when admitted, up to a second later.
-	admission = time.Second
+	maxAdmissionDelay = time.Second
 	// maxObservationDelay is how late a connection's end may be observed, due to the server's
 	// timer, the network and machine load. The proxies report longer delays themselves.
-	notice = time.Second
+	maxObservationDelay = time.Second
 )
 
-func (l lives) Predicted() string {
+func (l lifetimeCheck) Predicted() string {
 	return fmt.Sprintf("%.1f to %.1f s", l.life.Shortest().Seconds(), l.life.Longest().Seconds())
 }
 
-func (l lives) Series() []string { return nil }
+func (l lifetimeCheck) Series() []string { return nil }
 
 // Eval checks all connections that got a GOAWAY from a replica that stayed up.
-func (l lives) Eval(set *series.Set) (judge.Finding, error) {
-	if err := l.replay.over(set); err != nil {
-		return untold(err), nil
+func (l lifetimeCheck) Eval(set *series.Set) (judge.Finding, error) {
+	if err := l.replay.load(set); err != nil {
+		return inconclusive(err), nil
 	}
-	least, most, n := time.Duration(math.MaxInt64), time.Duration(0), 0
-	for i := range set.Fleet.Connections {
-		c := &set.Fleet.Connections[i]
-		if c.Because != series.AfterGoAway || !l.ofIstiod(c) || !l.replay.window.Contains(c.To) || l.replay.leaving(set.Fleet, c) {
+	lower, upper, n := time.Duration(math.MaxInt64), time.Duration(0), 0
+	for i := range set.Mesh.Connections {
+		c := &set.Mesh.Connections[i]
+		if c.EndReason != series.AfterGoAway || !l.closedByIstiod(c) || !l.replay.window.Contains(c.To) || l.replay.endedWithReplica(set.Mesh, c) {
 			continue
 		}
 		// The age starts sometime between the accept and the first response.
-		least, most, n = min(least, c.Admission+c.Age()), max(most, c.Age()), n+1
+		lower, upper, n = min(lower, c.Admission+c.Age()), max(upper, c.Age()), n+1
 	}
 	switch overdue := l.overdue(set); {
 	case n == 0 && overdue == 0:
-		return untold(fmt.Errorf("no connection was old enough to end")), nil
+		return inconclusive(fmt.Errorf("no connection was old enough to end")), nil
 	case n == 0:
 		return judge.Finding{Status: judge.Broken, Observed: "none ended", Why: fmt.Sprintf(
 			"no connection ended for its age, and %d of them were older than %.1f s: was the age given to istiod?", overdue, l.life.Longest().Seconds())}, nil
 	}
-	f := judge.Finding{Status: judge.Held, Samples: n, Observed: fmt.Sprintf("%.1f to %.1f s", least.Seconds(), most.Seconds())}
-	if low, high := l.life.Shortest()-admission-notice, l.life.Longest()+notice; least < low || most > high {
-		f.Status, f.Why = l.replay.off(false, fmt.Sprintf("of %d connections that istiod ended, the shortest lived %.2f s and the longest %.2f s, expected %.1f to %.1f s (%s for the admission and %s until it is seen allowed for)",
-			n, least.Seconds(), most.Seconds(), l.life.Shortest().Seconds(), l.life.Longest().Seconds(), admission, notice))
+	f := judge.Finding{Status: judge.Held, Samples: n, Observed: fmt.Sprintf("%.1f to %.1f s", lower.Seconds(), upper.Seconds())}
+	if low, high := l.life.Shortest()-maxAdmissionDelay-maxObservationDelay, l.life.Longest()+maxObservationDelay; lower < low || upper > high {
+		f.Status, f.Why = l.replay.mismatchStatus(false, fmt.Sprintf("of %d connections that istiod ended, the shortest lived %.2f s and the longest %.2f s, expected %.1f to %.1f s (%s for the admission and %s until it is seen allowed for)",
+			n, lower.Seconds(), upper.Seconds(), l.life.Shortest().Seconds(), l.life.Longest().Seconds(), maxAdmissionDelay, maxObservationDelay))
 	}
 	return f, nil
 }
 
 // overdue counts the connections that outlived the maximum lifetime on replicas that stayed up.
-func (l lives) overdue(set *series.Set) int {
+func (l lifetimeCheck) overdue(set *series.Set) int {
 	n := 0
-	for i := range set.Fleet.Connections {
-		c := &set.Fleet.Connections[i]
-		if min(c.To, l.replay.window.To)-c.From > l.life.Longest()+notice && !l.replay.leaving(set.Fleet, c) {
+	for i := range set.Mesh.Connections {
+		c := &set.Mesh.Connections[i]
+		if min(c.To, l.replay.window.To)-c.From > l.life.Longest()+maxObservationDelay && !l.replay.endedWithReplica(set.Mesh, c) {
 			n++
 		}
 	}
@@ -211,16 +211,16 @@ func (l lives) overdue(set *series.Set) int {
 
 // closedByIstiod reports whether istiod ended the connection. A proxy that ignores GOAWAY closes
 // only its first connection itself, to stagger ages, and may have received a GOAWAY by then.
-func (l lives) ofIstiod(c *series.Connection) bool {
+func (l lifetimeCheck) closedByIstiod(c *series.Connection) bool {
 	return l.life.Grace == connmodel.ClosesOnGoAway || c.Code != ""
 }
 
 // endedWithReplica reports whether a connection ended because its replica went away. A pod's
 // removal may be observed after the connection's end.
-func (r *replay) leaving(fleet *series.Fleet, c *series.Connection) bool {
+func (r *replay) endedWithReplica(fleet *series.ConnectionHistory, c *series.Connection) bool {
 	late := time.Duration(0)
 	if fleet.Service != nil {
-		late = notice
+		late = maxObservationDelay
 	}
 	for i := range fleet.Replicas {
 		x := &fleet.Replicas[i]
@@ -234,18 +234,20 @@ func (r *replay) leaving(fleet *series.Fleet, c *series.Connection) bool {
 
 // allConnectedCheck checks that every proxy is connected to a Ready replica at the end of the watch
 // step.
-type back struct {
+type allConnectedCheck struct {
 	replay    *replay
 	predicted string
 }
 
-func (b back) Predicted() string { return b.predicted }
-func (b back) Series() []string  { return []string{series.ProxiesName, series.ConnectedName} }
+func (b allConnectedCheck) Predicted() string { return b.predicted }
+func (b allConnectedCheck) Series() []string {
+	return []string{series.ProxiesName, series.ConnectedName}
+}
 
 // Eval tolerates the proxies that are reconnecting at that moment.
-func (b back) Eval(set *series.Set) (judge.Finding, error) {
-	if err := b.replay.over(set); err != nil {
-		return untold(err), nil
+func (b allConnectedCheck) Eval(set *series.Set) (judge.Finding, error) {
+	if err := b.replay.load(set); err != nil {
+		return inconclusive(err), nil
 	}
 	last := len(b.replay.bands.Plan.Readings) - 1
 	at := b.replay.at(last)
@@ -258,12 +260,12 @@ func (b back) Eval(set *series.Set) (judge.Finding, error) {
 		p, _ := s.At(at)
 		n[i] = p.Value.Num
 	}
-	return b.replay.weigh(func(bands *connmodel.Bands) (judge.Finding, bool, error) {
+	return b.replay.compareWithRecheck(func(bands *connmodel.Bands) (judge.Finding, bool, error) {
 		out, err := bands.Check(connmodel.Connected, []connmodel.Observation{{At: bands.Plan.Readings[last], Value: n[1]}})
 		f := judge.Finding{Status: judge.Held, At: &at, Samples: int(n[0]), Observed: fmt.Sprintf("%.0f of %.0f connected", n[1], n[0])}
 		if n[1] < out.WorstBand.Mean && !out.Inside {
 			f.Status, f.Why = judge.Broken, fmt.Sprintf("%.0f proxies are connected at the end, and the model has %.1f", n[1], out.WorstBand.Mean)
 		}
-		return f, out.Chance, err
+		return f, out.WithinChance, err
 	})
 }

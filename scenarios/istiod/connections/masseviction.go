@@ -28,7 +28,7 @@ const (
 
 // MassEvictionParams are the parameters of istiod-mass-eviction.
 type MassEvictionParams struct {
-	Fleet
+	MeshParams
 	Evict         int               `json:"evict" min:"1" max:"40" doc:"how many replicas go at once, the oldest first"`
 	How           string            `json:"how" enum:"kill,terminate,evict,stop" doc:"kill: SIGKILL, or of a pod a deletion without grace; terminate: SIGTERM, or a deletion; evict: the Eviction API, which a PodDisruptionBudget may refuse (of a process: SIGTERM); stop: SIGSTOP, as if the node were gone, of processes only"`
 	ReplacedAfter scenario.Duration `json:"replacedAfter" max:"6h" doc:"how long after that others are started in their place, which a Deployment's pods are at once"`
@@ -39,7 +39,7 @@ const StepEvict = "evict istiod"
 
 // MassEvictionScenario implements istiod-mass-eviction: most istiod replicas are removed at once
 // and replaced. Their connections move to the survivors and stay there.
-type MassEvictionScenario struct{ Base }
+type MassEvictionScenario struct{ BaseScenario }
 
 var _ scenario.Scenario = MassEvictionScenario{}
 
@@ -52,61 +52,61 @@ func (MassEvictionScenario) Summary() string {
 // Needs requires local processes for SIGSTOP and delayed replacement, which a Deployment cannot do.
 func (MassEvictionScenario) Needs(params any) cluster.Capabilities {
 	p := params.(*MassEvictionParams)
-	needs := p.Fleet.Needs()
+	needs := p.MeshParams.Needs()
 	if p.How == HowStop || p.ReplacedAfter > 0 {
-		needs = append(needs, cluster.Processes)
+		needs = append(needs, cluster.IstiodProcesses)
 	}
 	return needs
 }
 
 func (MassEvictionScenario) Defaults() any {
-	return &MassEvictionParams{Fleet: DefaultFleet(8, 400), Evict: 6, How: HowKill}
+	return &MassEvictionParams{MeshParams: DefaultMeshParams(8, 400), Evict: 6, How: HowKill}
 }
 
 func (MassEvictionScenario) Check(params any, _ map[string]string) error {
 	p := params.(*MassEvictionParams)
 	if p.Evict > p.Replicas {
-		return scenario.Refuse("evict", "%d of %d replicas: there are not so many", p.Evict, p.Replicas)
+		return scenario.NewFieldError("evict", "%d of %d replicas: there are not so many", p.Evict, p.Replicas)
 	}
-	return p.Fleet.Check()
+	return p.MeshParams.Check()
 }
 
-func (MassEvictionScenario) Expected(params any) time.Duration {
+func (MassEvictionScenario) ExpectedDuration(params any) time.Duration {
 	p := params.(*MassEvictionParams)
-	return p.ReplacedAfter.Std() + p.Fleet.Expected(p.Settled(p.events()))
+	return p.ReplacedAfter.Std() + p.MeshParams.Expected(p.SettleTime(p.events()))
 }
 
 // events returns the model's events, timed from the eviction.
 func (p *MassEvictionParams) events() []connmodel.Event {
-	ready := slices.Repeat([]time.Duration{p.ReplacedAfter.Std() + Start}, p.Evict)
-	return append(connmodel.Leave(0, p.departure(), connmodel.First(p.Evict)...), connmodel.Ready(ready...)...)
+	ready := slices.Repeat([]time.Duration{p.ReplacedAfter.Std() + NominalStartTime}, p.Evict)
+	return append(connmodel.Leave(0, p.departure(), connmodel.FirstReplicas(p.Evict)...), connmodel.Ready(ready...)...)
 }
 
 func (p *MassEvictionParams) departure() connmodel.Departure {
 	switch p.How {
 	case HowKill:
-		return Departure(SIGKILL)
+		return DepartureFor(SIGKILL)
 	case HowStop:
-		return Departure(SIGSTOP)
+		return DepartureFor(SIGSTOP)
 	}
-	return Departure(SIGTERM)
+	return DepartureFor(SIGTERM)
 }
 
 // Script removes the oldest replicas and waits for their replacements.
-func (MassEvictionScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
+func (MassEvictionScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
 	p := params.(*MassEvictionParams)
-	return p.Fleet.Script(ctx, st, Stimulus{
-		Step: StepEvict, Replicas: p.Replicas, Settled: p.Settled(p.events()),
-		Do: func(ctx context.Context, st *driver.Stage) error { return p.evict(ctx, st) },
+	return p.MeshParams.Script(ctx, st, Action{
+		Step: StepEvict, Replicas: p.Replicas, SettleTime: p.SettleTime(p.events()),
+		Do: func(ctx context.Context, st *driver.Driver) error { return p.evict(ctx, st) },
 	})
 }
 
-func (p *MassEvictionParams) evict(ctx context.Context, st *driver.Stage) error {
+func (p *MassEvictionParams) evict(ctx context.Context, st *driver.Driver) error {
 	victims := st.ControlPlane.Replicas()
 	if len(victims) < p.Evict {
 		return fmt.Errorf("%d replicas of istiod are there, %d are to be taken away", len(victims), p.Evict)
 	}
-	_, err := st.ControlPlane.Evict(ctx, victims[:p.Evict], component.Eviction{By: p.by(st.On), ReplacedAfter: p.ReplacedAfter.Std()})
+	_, err := st.ControlPlane.Evict(ctx, victims[:p.Evict], component.Eviction{Method: p.removalMethod(st.Capabilities), ReplacedAfter: p.ReplacedAfter.Std()})
 	if errors.Is(err, context.Canceled) {
 		return context.Cause(ctx)
 	}
@@ -114,9 +114,9 @@ func (p *MassEvictionParams) evict(ctx context.Context, st *driver.Stage) error 
 }
 
 // removalMethod maps How to the method for pods or for local processes.
-func (p *MassEvictionParams) by(on cluster.Capabilities) string {
+func (p *MassEvictionParams) removalMethod(on cluster.Capabilities) string {
 	if on.Has(cluster.Kubelet) {
-		return map[string]string{HowKill: Force, HowTerminate: Delete, HowEvict: Eviction}[p.How]
+		return map[string]string{HowKill: ForceDelete, HowTerminate: GracefulDelete, HowEvict: EvictionAPI}[p.How]
 	}
 	return map[string]string{HowKill: SIGKILL, HowTerminate: SIGTERM, HowEvict: SIGTERM, HowStop: SIGSTOP}[p.How]
 }
@@ -125,49 +125,49 @@ func (p *MassEvictionParams) by(on cluster.Capabilities) string {
 // recorded times.
 func (MassEvictionScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*MassEvictionParams)
-	n, err := p.Nominal(p.events())
+	n, err := p.SimulateNominal(p.events())
 	if err != nil {
 		return judge.Prediction{}, err
 	}
-	k := NewKey(p.Fleet, in)
+	k := NewClaimBuilder(p.MeshParams, in)
 	typical, longest := n.OutageTexts()
 	out := k.Prediction(in.Guards, n)
-	out.Claims = k.Steady()
+	out.Claims = k.SteadyClaims()
 	out.Claims = append(out.Claims,
-		k.Spread(StepEvict, n.SpreadText(), connmodel.RulePlateau, connmodel.RuleWave),
-		k.Reconnects(StepEvict, n.RateText(p.Lifetime().Shortest()), connmodel.RuleEcho, connmodel.RuleDeadTime),
-		k.Even(StepEvict, n.EvenText(), connmodel.RuleHardEnd),
+		k.SpreadClaim(StepEvict, n.SpreadText(), connmodel.RulePlateau, connmodel.RuleWave),
+		k.ReconnectsClaim(StepEvict, n.RateText(p.Lifetime().Shortest()), connmodel.RuleEcho, connmodel.RuleDeadTime),
+		k.EvenAgainClaim(StepEvict, n.EvenText(), connmodel.RuleHardEnd),
 	)
-	out.Claims = append(out.Claims, k.Outages(typical, longest)...)
-	out.Claims = append(out.Claims, k.Back(n))
-	if p.How == HowEvict && in.On.Has(cluster.Kubelet) {
-		p.budget(&out)
+	out.Claims = append(out.Claims, k.OutageClaims(typical, longest)...)
+	out.Claims = append(out.Claims, k.AllConnectedClaim(n))
+	if p.How == HowEvict && in.Capabilities.Has(cluster.Kubelet) {
+		p.addPDBClaims(&out)
 	}
-	out.Tables = append([]judge.Table{p.laws(), n.Table("the fleet after the eviction")}, p.incident()...)
+	out.Tables = append([]judge.Table{p.formulaTable(), n.Table("the fleet after the eviction")}, p.incidentTables()...)
 	return out, nil
 }
 
 // formulaTable returns the model's closed-form results for the report.
-func (p *MassEvictionParams) laws() judge.Table {
+func (p *MassEvictionParams) formulaTable() judge.Table {
 	loss := connmodel.MassLoss{
-		Connections: p.Connections, Replicas: p.Replicas, Lost: p.Evict, Back: p.Evict,
-		ReadyAfter: p.ReplacedAfter.Std() + Start, Lifetime: p.Lifetime(),
+		Connections: p.Connections, Replicas: p.Replicas, Lost: p.Evict, Replacements: p.Evict,
+		ReadyAfter: p.ReplacedAfter.Std() + NominalStartTime, Lifetime: p.Lifetime(),
 	}
 	dead, _ := loss.DeadTime()
-	over, _ := loss.Over()
+	over, _ := loss.RebalanceTime()
 	admitted := "nobody is left to ask"
-	if d, ok := loss.Admission(p.Limit()); ok {
-		admitted = Seconds(d)
+	if d, ok := loss.AdmissionTime(p.EffectiveRequestLimit()); ok {
+		admitted = FormatSeconds(d)
 	}
-	rate, chance := EquilibriumRows(loss.Fleet(), "")
-	return Laws(
+	rate, chance := EquilibriumRows(loss.FinalPool(), "")
+	return FormulaTable(
 		rate, chance,
 		[2]string{"orphans", fmt.Sprintf("%.0f of %d", loss.Orphans(), p.Connections)},
-		[2]string{fmt.Sprintf("until they are admitted, at %.3g a second and replica, back-off aside", p.Limit()), admitted},
-		[2]string{"CoV when the replacements are Ready, if all orphans have landed before", fmt.Sprintf("%.0f %%", 100*loss.Peak())},
-		[2]string{"replicas that carry the load then", fmt.Sprintf("%.1f of %d", connmodel.EffectiveReplicas(loss.Fleet().Replicas, loss.Peak()), loss.Fleet().Replicas)},
-		[2]string{"nothing moves an orphan for", Seconds(dead)},
-		[2]string{"every orphan has moved after", Seconds(over)},
+		[2]string{fmt.Sprintf("until they are admitted, at %.3g a second and replica, back-off aside", p.EffectiveRequestLimit()), admitted},
+		[2]string{"CoV when the replacements are Ready, if all orphans have landed before", fmt.Sprintf("%.0f %%", 100*loss.PeakCoV())},
+		[2]string{"replicas that carry the load then", fmt.Sprintf("%.1f of %d", connmodel.EffectiveReplicas(loss.FinalPool().Replicas, loss.PeakCoV()), loss.FinalPool().Replicas)},
+		[2]string{"nothing moves an orphan for", FormatSeconds(dead)},
+		[2]string{"every orphan has moved after", FormatSeconds(over)},
 		[2]string{"the echo, from the one to the other", fmt.Sprintf("%.1f 1/s", loss.WaveRate())},
 	)
 }
@@ -176,21 +176,21 @@ func (p *MassEvictionParams) laws() judge.Table {
 const (
 	seriesEvictions = "evictions"
 	seriesGranted   = "evictions.granted"
-	seriesRefused   = "evictions.refused"
+	seriesDenied    = "evictions.refused"
 )
 
 // addPDBClaims adds the claims about the chart's PodDisruptionBudget, which allows evicting all but
 // one replica.
-func (p *MassEvictionParams) budget(out *judge.Prediction) {
+func (p *MassEvictionParams) addPDBClaims(out *judge.Prediction) {
 	of := func(name, doc string, holds func(code int) bool) series.Definition {
-		return series.Definition{Name: name, Doc: doc, Call: &series.FromCall{Resource: "pods/eviction", Value: func(c *recording.Call) (series.Value, bool) {
+		return series.Definition{Name: name, Doc: doc, Call: &series.FromCall{Resource: "pods/eviction", Value: func(c *recording.APICall) (series.Value, bool) {
 			return series.Number(float64(c.Code)), holds(c.Code)
 		}}}
 	}
 	out.Definitions = append(out.Definitions,
 		of(seriesEvictions, "answers of the Eviction API", func(code int) bool { return code != 0 }),
 		of(seriesGranted, "evictions that were granted", func(code int) bool { return code == http.StatusCreated }),
-		of(seriesRefused, "evictions that a budget refused", func(code int) bool { return code == http.StatusTooManyRequests }))
+		of(seriesDenied, "evictions that a budget refused", func(code int) bool { return code == http.StatusTooManyRequests }))
 	lets := min(p.Evict, max(0, p.Replicas-1))
 	if p.Replicas == 1 { // the chart creates no PDB for a single replica
 		lets = p.Evict
@@ -198,17 +198,17 @@ func (p *MassEvictionParams) budget(out *judge.Prediction) {
 	count := func(id, sentence, of string, n int) judge.Claim {
 		return judge.Claim{ID: id, Sentence: sentence,
 			Basis: []string{"Istio's chart: minAvailable 1, for more than one replica (manifests/charts/istio-control/istio-discovery/templates/poddisruptionbudget.yaml, 1.31)"},
-			Check: judge.Count{Of: of, Min: n, Max: n, Witness: seriesEvictions, Window: series.Window{From: StepEvict, To: StepEvict}}}
+			Check: judge.Count{Of: of, Min: n, Max: n, LivenessSeries: seriesEvictions, Window: series.Window{From: StepEvict, To: StepEvict}}}
 	}
 	out.Claims = append(out.Claims,
 		count("granted", "the budget lets every replica go but one", seriesGranted, lets),
-		count("refused", "and refuses what is beyond that", seriesRefused, p.Evict-lets))
+		count("refused", "and refuses what is beyond that", seriesDenied, p.Evict-lets))
 }
 
 // incidentTables compares the model with the production incident that the drill istiod-incident
 // reproduces. It returns nil for other mesh sizes.
-func (p *MassEvictionParams) incident() []judge.Table {
-	seen := connmodel.SeenIncident()
+func (p *MassEvictionParams) incidentTables() []judge.Table {
+	seen := connmodel.ReferenceIncident()
 	if p.Replicas != seen.Loss.Replicas || p.Connections != seen.Loss.Connections {
 		return nil
 	}
@@ -217,7 +217,7 @@ func (p *MassEvictionParams) incident() []judge.Table {
 		Head:  []string{"read", "seen", "model", "so it is", "because"},
 	}
 	for _, r := range seen.Remarks() {
-		t.Rows = append(t.Rows, []string{r.What, r.Seen, r.Model, string(r.Opinion), r.Why})
+		t.Rows = append(t.Rows, []string{r.What, r.Observed, r.Model, string(r.Assessment), r.Why})
 	}
 	return []judge.Table{t}
 }

@@ -11,7 +11,7 @@ import (
 
 // NominalStartTime is the assumed time from a replica's start until it is Ready. Real replicas took
 // 2 to 3 s on an idle machine, 4 to 5 s on a busy one, and up to 10 s when twenty started at once.
-const Start = 3 * time.Second
+const NominalStartTime = 3 * time.Second
 
 // nominalRuns is small because the nominal simulation serves only for display and for the script's
 // duration. The judge runs the model again.
@@ -19,59 +19,59 @@ const nominalRuns = 100
 
 // horizon returns how long to simulate after the last event: one connection lifetime plus the
 // longest backoff, which includes the next wave of reconnects.
-func (f Fleet) horizon() time.Duration { return f.Lifetime().Longest() + longestBackOff }
+func (f MeshParams) horizon() time.Duration { return f.Lifetime().Longest() + longestBackOff }
 
 const longestBackOff = 30 * time.Second
 
 // NominalRun is the result of simulating a scenario with nominal startup times.
-type Nominal struct {
+type NominalRun struct {
 	bands *connmodel.Bands
-	worst worst
+	worst guardPeaks
 	// actionAt is the time of the scenario's action in the simulation.
-	before time.Duration
+	actionAt time.Duration
 }
 
 // SimulateNominal runs the model for events whose times are relative to the scenario's action.
-func (f Fleet) Nominal(events []connmodel.Event) (Nominal, error) {
-	plan := connmodel.Plan{Replicas: f.Replicas, Lifetime: f.Lifetime(), Start: connmodel.Equilibrium, RequestLimit: f.Limit(), Gap: connmodel.EnvoyGap}
-	n := Nominal{before: f.Steady.Std()}
-	if f.Start == Together {
+func (f MeshParams) SimulateNominal(events []connmodel.Event) (NominalRun, error) {
+	plan := connmodel.SimulationPlan{Replicas: f.Replicas, Lifetime: f.Lifetime(), Start: connmodel.Equilibrium, RequestLimit: f.EffectiveRequestLimit(), Gap: connmodel.EnvoyGap}
+	n := NominalRun{actionAt: f.Steady.Std()}
+	if f.Start == StartTogether {
 		plan.Events = connmodel.Arrive(f.Connections, 0, 0)
 	} else {
 		plan.Connections = f.Connections
 	}
 	for _, e := range events {
-		e.At += n.before
+		e.At += n.actionAt
 		plan.Events = append(plan.Events, e)
 	}
-	plan.Readings = connmodel.Every(reading, plan.Settled()+f.horizon())
+	plan.Readings = connmodel.Every(sampleInterval, plan.LastEventAt()+f.horizon())
 	var err error
 	if n.bands, err = connmodel.Simulate(context.Background(), plan, nominalRuns, seed); err != nil {
-		return Nominal{}, err
+		return NominalRun{}, err
 	}
-	n.worst, err = worstOf(plan, n.before)
+	n.worst, err = simulateGuardPeaks(plan, n.actionAt)
 	return n, err
 }
 
 // FinalState returns the model's replicas and connections at the end.
-func (n Nominal) Fleet() connmodel.Fleet { return n.bands.Plan.Final() }
+func (n NominalRun) FinalState() connmodel.ProxyPool { return n.bands.Plan.FinalPool() }
 
 // SettleTime returns how long after the last event the connections are balanced and all displaced
 // proxies have reconnected, in 99 % of runs. ok is false if that is beyond the horizon.
-func (n Nominal) Settled() (d time.Duration, ok bool) {
+func (n NominalRun) SettleTime() (d time.Duration, ok bool) {
 	even, ok := n.bands.Even.Quantile(0.99)
 	d = time.Duration(even * float64(time.Second))
 	if last, all := n.bands.LastOrphan.Quantile(0.99); all {
 		d = max(d, time.Duration(last*float64(time.Second)))
 	}
-	return d - n.bands.Plan.Settled(), ok
+	return d - n.bands.Plan.LastEventAt(), ok
 }
 
 // SettleTime returns how long to observe after the last event: until the model rebalances, or two
 // connection lifetimes if it does not within the horizon.
-func (f Fleet) Settled(events []connmodel.Event) time.Duration {
-	if n, err := f.Nominal(events); err == nil {
-		if d, ok := n.Settled(); ok {
+func (f MeshParams) SettleTime(events []connmodel.Event) time.Duration {
+	if n, err := f.SimulateNominal(events); err == nil {
+		if d, ok := n.SettleTime(); ok {
 			return d
 		}
 	}
@@ -79,14 +79,14 @@ func (f Fleet) Settled(events []connmodel.Event) time.Duration {
 }
 
 // EvenText describes how long after the action the connections are balanced again.
-func (n Nominal) EvenText() string { return n.span(n.bands.Even, n.before) }
+func (n NominalRun) EvenText() string { return n.formatRange(n.bands.Even, n.actionAt) }
 
 // OutageTexts describes the median and the longest time without a control plane.
-func (n Nominal) OutageTexts() (typical, longest string) {
-	return n.span(n.bands.OutageMedian, 0), n.span(n.bands.OutageHighest, 0)
+func (n NominalRun) OutageTexts() (typical, longest string) {
+	return n.formatRange(n.bands.OutageMedian, 0), n.formatRange(n.bands.OutageHighest, 0)
 }
 
-func (n Nominal) span(s connmodel.Sample, from time.Duration) string {
+func (n NominalRun) formatRange(s connmodel.Sample, from time.Duration) string {
 	low, some := s.Quantile(0.05)
 	high, all := s.Quantile(0.95)
 	switch {
@@ -99,34 +99,34 @@ func (n Nominal) span(s connmodel.Sample, from time.Duration) string {
 }
 
 // SpreadText describes the CoV's peak, its time and its final value.
-func (n Nominal) SpreadText() string {
-	peak, at := 0.0, n.before
+func (n NominalRun) SpreadText() string {
+	peak, at := 0.0, n.actionAt
 	for _, b := range n.bands.Curve(connmodel.CoV) {
-		if b.At >= n.before && b.Median > peak {
+		if b.At >= n.actionAt && b.Median > peak {
 			peak, at = b.Median, b.At
 		}
 	}
-	return fmt.Sprintf("up to %.0f %% after %s, then to %.0f %%", 100*peak, (at - n.before).Round(time.Second), 100*n.Fleet().Floor())
+	return fmt.Sprintf("up to %.0f %% after %s, then to %.0f %%", 100*peak, (at - n.actionAt).Round(time.Second), 100*n.FinalState().BaselineCoV())
 }
 
 // RateText describes the steady reconnect rate and the median peak of the next reconnect wave,
 // which starts no earlier than wave after the action.
-func (n Nominal) RateText(wave time.Duration) string {
-	peak, at := 0.0, n.before
+func (n NominalRun) RateText(wave time.Duration) string {
+	peak, at := 0.0, n.actionAt
 	for _, b := range n.bands.Curve(connmodel.Connects) {
-		if b.At >= n.before+wave && b.Median > peak {
+		if b.At >= n.actionAt+wave && b.Median > peak {
 			peak, at = b.Median, b.At
 		}
 	}
 	if peak == 0 {
-		return fmt.Sprintf("%.1f 1/s, no echo", n.Fleet().ReconnectRate())
+		return fmt.Sprintf("%.1f 1/s, no echo", n.FinalState().ReconnectRate())
 	}
-	return fmt.Sprintf("%.1f 1/s, an echo of %.0f 1/s after %s", n.Fleet().ReconnectRate(), peak, (at - n.before).Round(time.Second))
+	return fmt.Sprintf("%.1f 1/s, an echo of %.0f 1/s after %s", n.FinalState().ReconnectRate(), peak, (at - n.actionAt).Round(time.Second))
 }
 
 // ConnectedText describes how many proxies are connected at the end.
-func (n Nominal) BackText() string {
-	all := n.Fleet().Connections
+func (n NominalRun) ConnectedText() string {
+	all := n.FinalState().Connections
 	if unserved, _ := n.bands.Unserved.Quantile(0.5); unserved > 0 {
 		return fmt.Sprintf("fewer than %d: the request limit keeps some out", all)
 	}
@@ -134,9 +134,9 @@ func (n Nominal) BackText() string {
 }
 
 // Table returns the simulated timeline as a table for reports.
-func (n Nominal) Table(title string) judge.Table {
+func (n NominalRun) Table(title string) judge.Table {
 	t := judge.Table{
-		Title: fmt.Sprintf("%s: what %d runs of the model have, if a replica is Ready %s after its start", title, n.bands.Runs, Start),
+		Title: fmt.Sprintf("%s: what %d runs of the model have, if a replica is Ready %s after its start", title, n.bands.Runs, NominalStartTime),
 		Head:  []string{"after", "CoV %, 5 to 95 % of runs", "fullest / mean", "connected", "begin in 1 s"},
 	}
 	curves := map[connmodel.Metric][]connmodel.Band{}
@@ -144,8 +144,8 @@ func (n Nominal) Table(title string) judge.Table {
 		curves[m] = n.bands.Curve(m)
 	}
 	for i, b := range curves[connmodel.CoV] {
-		since := b.At - n.before
-		if since < 0 || since%n.grain() != 0 {
+		since := b.At - n.actionAt
+		if since < 0 || since%n.rowInterval() != 0 {
 			continue
 		}
 		t.Rows = append(t.Rows, []string{
@@ -161,24 +161,24 @@ func (n Nominal) Table(title string) judge.Table {
 const tableRows = 24
 
 // rowInterval returns the time between table rows, a multiple of sampleInterval.
-func (n Nominal) grain() time.Duration {
+func (n NominalRun) rowInterval() time.Duration {
 	readings := n.bands.Plan.Readings
-	span := readings[len(readings)-1] - n.before
-	return max(1, span/tableRows/reading) * reading
+	span := readings[len(readings)-1] - n.actionAt
+	return max(1, span/tableRows/sampleInterval) * sampleInterval
 }
 
 // EquilibriumRows returns FormulaTable rows for the steady-state reconnect rate and the CoV of
 // random placement. when is appended to the label of the second.
-func EquilibriumRows(f connmodel.Fleet, when string) (rate, chance [2]string) {
+func EquilibriumRows(f connmodel.ProxyPool, when string) (rate, chance [2]string) {
 	return [2]string{"reconnects in equilibrium", fmt.Sprintf("%.2f 1/s", f.ReconnectRate())},
-		[2]string{"CoV that chance alone makes" + when, fmt.Sprintf("%.1f ± %.1f %%", 100*f.Floor(), 100*f.FloorSpread())}
+		[2]string{"CoV that chance alone makes" + when, fmt.Sprintf("%.1f ± %.1f %%", 100*f.BaselineCoV(), 100*f.BaselineCoVStdDev())}
 }
 
 // FormatSeconds formats a duration for FormulaTable.
-func Seconds(d time.Duration) string { return fmt.Sprintf("%.1f s", d.Seconds()) }
+func FormatSeconds(d time.Duration) string { return fmt.Sprintf("%.1f s", d.Seconds()) }
 
 // FormulaTable returns a table of the model's closed-form results from label and value pairs.
-func Laws(rows ...[2]string) judge.Table {
+func FormulaTable(rows ...[2]string) judge.Table {
 	t := judge.Table{Title: "the connection model's closed forms", Head: []string{"what", "predicted"}}
 	for _, r := range rows {
 		t.Rows = append(t.Rows, r[:])

@@ -12,12 +12,12 @@ import (
 
 // Values of the start parameter, which sets the initial distribution of connection ages.
 const (
-	Equilibrium = "equilibrium"
-	Together    = "together"
+	StartEquilibrium = "equilibrium"
+	StartTogether    = "together"
 )
 
 // MeshParams holds the istiod and proxy parameters that all connection scenarios share.
-type Fleet struct {
+type MeshParams struct {
 	Replicas    int `json:"replicas" min:"1" max:"40" doc:"replicas of istiod at the begin"`
 	Connections int `json:"connections" min:"1" max:"5000" doc:"proxies, with one connection each"`
 	// the chart's default is 30m; below 10s the grace period dominates the lifetime
@@ -32,10 +32,10 @@ type Fleet struct {
 
 // DefaultMeshParams returns parameters for a short run. A connection age of 30 s is about the
 // shortest at which the 11 s grace period is still the smaller part of a lifetime.
-func DefaultFleet(replicas, connections int) Fleet {
-	return Fleet{
+func DefaultMeshParams(replicas, connections int) MeshParams {
+	return MeshParams{
 		Replicas: replicas, Connections: connections, ConnectionAge: scenario.Duration(30 * time.Second),
-		Start: Equilibrium, Steady: scenario.Duration(10 * time.Second),
+		Start: StartEquilibrium, Steady: scenario.Duration(10 * time.Second),
 	}
 }
 
@@ -43,7 +43,7 @@ func DefaultFleet(replicas, connections int) Fleet {
 const cpus = 1
 
 // Lifetime returns the model of the connections' lifetime.
-func (f Fleet) Lifetime() connmodel.Lifetime {
+func (f MeshParams) Lifetime() connmodel.Lifetime {
 	l := connmodel.Lifetime{Age: f.ConnectionAge.Std(), Grace: connmodel.WaitsForCut}
 	if f.CloseOnGoAway {
 		l.Grace = connmodel.ClosesOnGoAway
@@ -52,7 +52,7 @@ func (f Fleet) Lifetime() connmodel.Lifetime {
 }
 
 // EffectiveRequestLimit returns the number of new streams per second that each replica admits.
-func (f Fleet) Limit() float64 {
+func (f MeshParams) EffectiveRequestLimit() float64 {
 	if f.RequestLimit > 0 {
 		return f.RequestLimit
 	}
@@ -60,56 +60,56 @@ func (f Fleet) Limit() float64 {
 }
 
 // Istiod returns the settings of the istiod replicas.
-func (f Fleet) Istiod() component.Istiod {
-	return component.Istiod{Replicas: f.Replicas, ConnectionAge: f.ConnectionAge.Std(), RequestLimit: f.RequestLimit, CPUs: cpus}
+func (f MeshParams) Istiod() component.IstiodSpec {
+	return component.IstiodSpec{Replicas: f.Replicas, ConnectionAge: f.ConnectionAge.Std(), RequestLimit: f.RequestLimit, CPUs: cpus}
 }
 
 // Proxies returns the settings of the simulated proxies.
-func (f Fleet) Proxies() driver.Fleet {
+func (f MeshParams) Proxies() driver.ProxyConfig {
 	l := f.Lifetime()
-	return driver.Fleet{
-		Proxies: f.Connections, Together: f.Start == Together, Over: f.ramp(),
+	return driver.ProxyConfig{
+		Proxies: f.Connections, StartTogether: f.Start == StartTogether, RampUp: f.rampTime(),
 		ConnectionAge: l.Age, Grace: l.Grace, CloseOnGoAway: f.CloseOnGoAway,
 	}
 }
 
 // admissionTime returns how long the replicas need to admit all proxies at their request limit.
-func (f Fleet) admission() time.Duration {
-	return time.Duration(float64(f.Connections) / (float64(f.Replicas) * f.Limit()) * float64(time.Second))
+func (f MeshParams) admissionTime() time.Duration {
+	return time.Duration(float64(f.Connections) / (float64(f.Replicas) * f.EffectiveRequestLimit()) * float64(time.Second))
 }
 
 // rampTime returns the time over which the proxies start. For an equilibrium start they arrive at
 // half the admission rate. Rejections push proxies to other replicas, so starting all at once
 // produced only half the imbalance of random placement.
-func (f Fleet) ramp() time.Duration {
-	if f.Start == Together {
+func (f MeshParams) rampTime() time.Duration {
+	if f.Start == StartTogether {
 		return 0
 	}
-	return 2 * f.admission()
+	return 2 * f.admissionTime()
 }
 
 // Check rejects parameters for which the scenario's results would be meaningless.
-func (f Fleet) Check() error {
-	if f.Start == Together && f.Steady.Std() >= f.Lifetime().Shortest() {
-		return scenario.Refuse("steady", "%s is no shorter than the %s after which the first connections end, which all began together", f.Steady, f.Lifetime().Shortest())
+func (f MeshParams) Check() error {
+	if f.Start == StartTogether && f.Steady.Std() >= f.Lifetime().Shortest() {
+		return scenario.NewFieldError("steady", "%s is no shorter than the %s after which the first connections end, which all began together", f.Steady, f.Lifetime().Shortest())
 	}
-	if least := float64(f.Connections) / float64(f.Replicas) / time.Hour.Seconds(); f.Limit() < least {
-		return scenario.Refuse("requestLimit", "at %g a second %d replicas take more than an hour to admit %d proxies, expected more than %.2g", f.Limit(), f.Replicas, f.Connections, least)
+	if lower := float64(f.Connections) / float64(f.Replicas) / time.Hour.Seconds(); f.EffectiveRequestLimit() < lower {
+		return scenario.NewFieldError("requestLimit", "at %g a second %d replicas take more than an hour to admit %d proxies, expected more than %.2g", f.EffectiveRequestLimit(), f.Replicas, f.Connections, lower)
 	}
 	if f.Connections < 2*f.Replicas {
-		return scenario.Refuse("connections", "%d on %d replicas are less than two each: how even they are says nothing", f.Connections, f.Replicas)
+		return scenario.NewFieldError("connections", "%d on %d replicas are less than two each: how even they are says nothing", f.Connections, f.Replicas)
 	}
 	return nil
 }
 
 // Needs returns the cluster capabilities required to run istiod.
-func (f Fleet) Needs() cluster.Capabilities { return cluster.Capabilities{cluster.ScriptedMesh} }
+func (f MeshParams) Needs() cluster.Capabilities { return cluster.Capabilities{cluster.ScriptedMesh} }
 
 // BaseScenario implements the methods that the istiod scenarios share.
-type Base struct{}
+type BaseScenario struct{}
 
 // Components returns istiod as the only component.
-func (Base) Components(cluster.Capabilities) []string { return []string{scenario.Istiod} }
+func (BaseScenario) Components(cluster.Capabilities) []string { return []string{scenario.Istiod} }
 
 // Guards returns the description of each guard by ID.
-func (Base) Guards() map[string]string { return sentences() }
+func (BaseScenario) Guards() map[string]string { return guardDescriptions() }

@@ -8,7 +8,7 @@ import (
 )
 
 // guardPeaks holds the predicted peak of each guard's series.
-type worst struct {
+type guardPeaks struct {
 	without float64 // percent of the proxies
 	hottest float64 // highest connection count over the mean
 }
@@ -17,18 +17,18 @@ const (
 	// worstRuns is the number of model runs whose median gives the peaks.
 	worstRuns = 51
 	// peakSampleInterval is the sampling interval. Shorter spikes do not count as peaks.
-	glance = 100 * time.Millisecond
+	peakSampleInterval = 100 * time.Millisecond
 )
 
 // simulateGuardPeaks returns the median peaks between from and one sample after the last event,
 // after which the values only improve. It fails if the plan is invalid.
-func worstOf(plan connmodel.Plan, from time.Duration) (worst, error) {
-	plan.Readings = connmodel.Every(glance, plan.Settled()+reading)
+func simulateGuardPeaks(plan connmodel.SimulationPlan, from time.Duration) (guardPeaks, error) {
+	plan.Readings = connmodel.Every(peakSampleInterval, plan.LastEventAt()+sampleInterval)
 	s, err := connmodel.NewSimulator(plan)
 	if err != nil {
-		return worst{}, err
+		return guardPeaks{}, err
 	}
-	var path connmodel.Path
+	var path connmodel.SimulatedRun
 	without, hottest := make([]float64, worstRuns), make([]float64, worstRuns)
 	for run := range worstRuns {
 		s.Run(seed+uint64(run), &path)
@@ -41,5 +41,5 @@ func worstOf(plan connmodel.Plan, from time.Duration) (worst, error) {
 	}
 	slices.Sort(without)
 	slices.Sort(hottest)
-	return worst{without[worstRuns/2], hottest[worstRuns/2]}, nil
+	return guardPeaks{without[worstRuns/2], hottest[worstRuns/2]}, nil
 }

@@ -20,17 +20,17 @@ const (
 
 // Methods of removing a replica, as named in parameters and recordings.
 const (
-	SIGTERM  = "SIGTERM"
-	SIGKILL  = "SIGKILL"
-	SIGSTOP  = "SIGSTOP"
-	Eviction = "eviction"
-	Delete   = "delete"
-	Force    = "force"
+	SIGTERM        = "SIGTERM"
+	SIGKILL        = "SIGKILL"
+	SIGSTOP        = "SIGSTOP"
+	EvictionAPI    = "eviction"
+	GracefulDelete = "delete"
+	ForceDelete    = "force"
 )
 
 // DepartureFor returns how connections end for a removal method. With SIGSTOP they time out. Every
 // other method closes them immediately, including SIGTERM (connmodel.RuleTerm).
-func Departure(how string) connmodel.Departure {
+func DepartureFor(how string) connmodel.Departure {
 	if how == SIGSTOP {
 		return connmodel.Silence(silenceFrom, silenceTo)
 	}
@@ -39,14 +39,14 @@ func Departure(how string) connmodel.Departure {
 
 // plan builds the model's input from a recording: when replicas came and went, and when proxies
 // started. Time 0 is the start of the window.
-func (f Fleet) plan(fleet *series.Fleet, window series.Interval) (connmodel.Plan, error) {
-	out := connmodel.Plan{
-		Lifetime: f.Lifetime(), Start: connmodel.Equilibrium, RequestLimit: f.Limit(), Gap: connmodel.EnvoyGap,
-		Readings: connmodel.Every(reading, window.To-window.From),
+func (f MeshParams) plan(fleet *series.ConnectionHistory, window series.Interval) (connmodel.SimulationPlan, error) {
+	out := connmodel.SimulationPlan{
+		Lifetime: f.Lifetime(), Start: connmodel.Equilibrium, RequestLimit: f.EffectiveRequestLimit(), Gap: connmodel.EnvoyGap,
+		Readings: connmodel.Every(sampleInterval, window.To-window.From),
 	}
-	replicas := f.numbered(fleet, window)
+	replicas := f.readyPeriods(fleet, window)
 	out.Attempts = f.attempts(fleet, replicas, window)
-	begun := connmodel.ByBegin(out.Attempts)
+	begun := connmodel.SortByStart(out.Attempts)
 	for i, r := range replicas {
 		if r.from <= window.From {
 			out.Replicas++
@@ -54,7 +54,7 @@ func (f Fleet) plan(fleet *series.Fleet, window series.Interval) (connmodel.Plan
 		}
 		ready := connmodel.Event{At: r.from - window.From, Kind: connmodel.ReplicaReady}
 		if fleet.Service == nil { // behind a Service, kube-proxy's rules determine this
-			ready.Unheard = begun.Unheard(i, ready.At)
+			ready.DiscoveryDelay = begun.DiscoveryDelay(i, ready.At)
 		}
 		out.Events = append(out.Events, ready)
 	}
@@ -72,7 +72,7 @@ func (f Fleet) plan(fleet *series.Fleet, window series.Interval) (connmodel.Plan
 		}
 	}
 	// Even in equilibrium some proxies are reconnecting. They connect in the first second.
-	between := absentAt(fleet, window.From)
+	between := disconnectedAt(fleet, window.From)
 	out.Connections -= between
 	out.Events = append(out.Events, connmodel.Arrive(between, time.Millisecond, out.Gap)...)
 	if out.Replicas == 0 {
@@ -82,17 +82,17 @@ func (f Fleet) plan(fleet *series.Fleet, window series.Interval) (connmodel.Plan
 		return out, fmt.Errorf("no proxy began")
 	}
 	var err error
-	if out.Rules, err = led(fleet, replicas, window); err != nil {
+	if out.Rules, err = routingRules(fleet, replicas, window); err != nil {
 		return out, err
 	}
 	return out, out.Validate()
 }
 
 // sampleInterval is the time between two samples of the connections.
-const reading = time.Second
+const sampleInterval = time.Second
 
 // readyPeriod is one period in which a replica was Ready.
-type presence struct {
+type readyPeriod struct {
 	name     string
 	from, to time.Duration
 	how      string
@@ -101,36 +101,36 @@ type presence struct {
 
 // readyPeriods returns the Ready periods that overlap the window, in the model's replica order: the
 // initial replicas first, then by the time they became Ready.
-func (f Fleet) numbered(fleet *series.Fleet, window series.Interval) []presence {
-	var out []presence
+func (f MeshParams) readyPeriods(fleet *series.ConnectionHistory, window series.Interval) []readyPeriod {
+	var out []readyPeriod
 	for _, r := range fleet.Replicas {
 		for i, in := range r.Ready {
 			if in.From > window.To || in.To <= window.From {
 				continue
 			}
-			p := presence{name: r.Name, from: max(in.From, window.From), to: in.To, how: r.How}
+			p := readyPeriod{name: r.Name, from: max(in.From, window.From), to: in.To, how: r.How}
 			if i < len(r.Ready)-1 {
-				p.how = Force // the model cannot keep connections on an unready replica; this is the closest match
+				p.how = ForceDelete // the model cannot keep connections on an unready replica; this is the closest match
 			}
 			if fleet.Service != nil && p.to < window.To {
-				p.cutBy(fleet)
+				p.findConnectionLoss(fleet)
 			}
 			out = append(out, p)
 		}
 	}
-	slices.SortStableFunc(out, func(a, b presence) int { return int(a.from - b.from) })
+	slices.SortStableFunc(out, func(a, b readyPeriod) int { return int(a.from - b.from) })
 	return out
 }
 
 // arrivals returns the sorted start times of the proxies.
-func arrivals(fleet *series.Fleet) []time.Duration {
+func arrivals(fleet *series.ConnectionHistory) []time.Duration {
 	seen := map[string]time.Duration{}
 	note := func(proxy string, t time.Duration) {
 		if at, ok := seen[proxy]; !ok || t < at {
 			seen[proxy] = t
 		}
 	}
-	for _, a := range fleet.Absences {
+	for _, a := range fleet.Disconnections {
 		note(a.Proxy, a.From)
 	}
 	for _, c := range fleet.Connections {
@@ -145,8 +145,8 @@ func arrivals(fleet *series.Fleet) []time.Duration {
 }
 
 // disconnectedAt returns the number of proxies without a connection at time t.
-func absentAt(fleet *series.Fleet, t time.Duration) (proxies int) {
-	for _, a := range fleet.Absences {
+func disconnectedAt(fleet *series.ConnectionHistory, t time.Duration) (proxies int) {
+	for _, a := range fleet.Disconnections {
 		if a.From <= t && t < a.To {
 			proxies++
 		}

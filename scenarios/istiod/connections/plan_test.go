@@ -12,7 +12,7 @@ import (
 
 // A replica that admits 20 streams per second delays the second of two by 50 ms, and rejects
 // immediately.
-func TestWhatTheRequestLimitTakesIsNotTheMachines(t *testing.T) {
+func TestRequestLimitDelayIsSeparatedFromMachineDelay(t *testing.T) {
 	t.Parallel()
 	const ms = time.Millisecond
 	// All attempts start at 2 s and are accepted 5 ms later. The other times are relative to that.
@@ -22,7 +22,7 @@ func TestWhatTheRequestLimitTakesIsNotTheMachines(t *testing.T) {
 	}
 	window := series.Interval{From: s, To: 50 * s}
 	seen := func(replica int, held, refusal, admitted, answer time.Duration) connmodel.Attempt {
-		return connmodel.Attempt{Replica: replica, At: s, Accepted: 5 * ms, Held: held, Refusal: refusal, Admitted: accepted - window.From + admitted, Answer: answer}
+		return connmodel.Attempt{Replica: replica, At: s, Accepted: 5 * ms, LimiterDelay: held, Refusal: refusal, Admitted: accepted - window.From + admitted, FirstResponse: answer}
 	}
 	for name, c := range map[string]struct {
 		attempts []series.Attempt
@@ -45,15 +45,15 @@ func TestWhatTheRequestLimitTakesIsNotTheMachines(t *testing.T) {
 			[]connmodel.Attempt{seen(0, 100*ms, 200*ms, 100*ms, 0), seen(0, 100*ms, 200*ms, 100*ms, 0)},
 		},
 	} {
-		fleet := &series.Fleet{Replicas: []series.Replica{replica("a", 0, 50*s), replica("b", 0, 50*s)}, Attempts: c.attempts}
-		f := DefaultFleet(2, 10)
-		if diff := cmp.Diff(c.want, f.attempts(fleet, f.numbered(fleet, window), window)); diff != "" {
+		fleet := &series.ConnectionHistory{Replicas: []series.Replica{replica("a", 0, 50*s), replica("b", 0, 50*s)}, Attempts: c.attempts}
+		f := DefaultMeshParams(2, 10)
+		if diff := cmp.Diff(c.want, f.attempts(fleet, f.readyPeriods(fleet, window), window)); diff != "" {
 			t.Errorf("%s: %s", name, diff)
 		}
 	}
 }
 
-func TestProxiesHearOfAReplicaAsLateAsOfAnything(t *testing.T) {
+func TestReadinessPropagationDelay(t *testing.T) {
 	t.Parallel()
 	const ms = time.Millisecond
 	starved := connmodel.Attempt{Replica: 0, At: s, Accepted: 300 * ms}
@@ -66,7 +66,7 @@ func TestProxiesHearOfAReplicaAsLateAsOfAnything(t *testing.T) {
 		"nobody tries it for a second": {[]connmodel.Attempt{{At: s, Accepted: ms}, {Replica: 1, At: 2 * s}}, ms},
 		"no attempt was recorded":      {nil, 0},
 	} {
-		if got := connmodel.ByBegin(c.attempts).Unheard(1, s); got != c.want {
+		if got := connmodel.SortByStart(c.attempts).DiscoveryDelay(1, s); got != c.want {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}

@@ -38,17 +38,17 @@ const (
 
 func TestRealRecordingsPass(t *testing.T) {
 	t.Parallel()
-	enginetest.Pass(t, eviction, atOnce, scaleOut, restart, between, bursts)
+	enginetest.AssertPass(t, eviction, atOnce, scaleOut, restart, between, bursts)
 }
 
 // In this recording 18 connections expired in one second, against a mean of 7.3, on a responsive
 // machine. That exceeds the limit from the first 1,000 runs but is within the true 99.9 % range.
-func TestWhatIsNearTheLimitGetsACloserLook(t *testing.T) {
+func TestBorderlineResultIsRecheckedWithMoreRuns(t *testing.T) {
 	t.Parallel()
-	enginetest.Pass(t, "testdata/a-crowd-by-chance")
+	enginetest.AssertPass(t, "testdata/a-crowd-by-chance")
 }
 
-func TestWhatChanceMayDoIsNoBreak(t *testing.T) {
+func TestPossiblyRandomMismatchIsInconclusive(t *testing.T) {
 	t.Parallel()
 	v := enginetest.Load(t, networksGone).Verdict()
 	if v.Outcome != judge.Undecided || len(v.Reasons) != 1 || !strings.Contains(v.Reasons[0], "may be chance") {
@@ -61,20 +61,20 @@ func TestAProxyOnAHungReplicaHasNoControlPlane(t *testing.T) {
 	t.Parallel()
 	v := enginetest.Load(t, "../../../results/baselines/istiod-ways/istiod-mass-eviction-hung-1").Verdict()
 	g := v.Guards[0]
-	if g.ID != connections.WithoutGuard || g.Status != judge.Broken || *g.Worst < 25 || *g.Expected < 25 {
+	if g.ID != connections.NoControlPlaneGuard || g.Status != judge.Broken || *g.Worst < 25 || *g.Expected < 25 {
 		t.Errorf("%+v", g)
 	}
 }
 
 // dropProxyEvents removes each proxy's events from the first chosen one until the proxy stops.
-func without(tp *enginetest.Tape, chosen func(c *recording.Connection) bool) {
+func dropProxyEvents(tp *enginetest.Recording, chosen func(c *recording.Connection) bool) {
 	gone, replica := map[string]bool{}, map[string]string{}
-	tp.Keep(func(_ int, f *recording.Fact) bool {
+	tp.Keep(func(_ int, f *recording.Record) bool {
 		c := f.Connection
 		if c == nil {
 			return true
 		}
-		if c.Event == recording.Left {
+		if c.Event == recording.ProxyStopped {
 			c.Replica = replica[c.Proxy]
 			return true
 		}
@@ -89,17 +89,17 @@ func without(tp *enginetest.Tape, chosen func(c *recording.Connection) bool) {
 	})
 }
 
-func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
+func TestTamperedRecordingsBreakClaims(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		recording string
-		alter     func(tp *enginetest.Tape)
+		alter     func(tp *enginetest.Recording)
 		claim     string
 	}{
-		"istiod was not given an age": {scaleOut, func(tp *enginetest.Tape) {
-			without(tp, func(c *recording.Connection) bool { return c.Event == recording.GoAway })
+		"istiod was not given an age": {scaleOut, func(tp *enginetest.Recording) {
+			dropProxyEvents(tp, func(c *recording.Connection) bool { return c.Event == recording.GoAway })
 		}, "lives"},
-		"connections end at half their age": {scaleOut, func(tp *enginetest.Tape) {
+		"connections end at half their age": {scaleOut, func(tp *enginetest.Recording) {
 			for _, events := range tp.Connections() {
 				var begun int64
 				for _, i := range events {
@@ -114,25 +114,25 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 				}
 			}
 		}, "lives"},
-		"all orphans choose one replica":                  {eviction, func(tp *enginetest.Tape) { stick(tp, tp.StepBegin(connections.StepEvict)) }, "spread"},
-		"all proxies stick to one replica from the begin": {scaleOut, func(tp *enginetest.Tape) { stick(tp, 0) }, "steady-spread"},
-		"nobody reconnects after the scale-out": {scaleOut, func(tp *enginetest.Tape) {
+		"all orphans choose one replica":                  {eviction, func(tp *enginetest.Recording) { pinToOneReplica(tp, tp.StepBegin(connections.StepEvict)) }, "spread"},
+		"all proxies stick to one replica from the begin": {scaleOut, func(tp *enginetest.Recording) { pinToOneReplica(tp, 0) }, "steady-spread"},
+		"nobody reconnects after the scale-out": {scaleOut, func(tp *enginetest.Recording) {
 			begin := tp.Facts[tp.StepBegin(connections.StepWatch)].T
-			without(tp, func(c *recording.Connection) bool { return c.Event == recording.GoAway && c.AtNS > begin })
+			dropProxyEvents(tp, func(c *recording.Connection) bool { return c.Event == recording.GoAway && c.AtNS > begin })
 		}, "reconnects"},
-		"orphans come back three seconds later": {eviction, dawdle, "outage"},
-		"nobody knows how long attempts took": {atOnce, func(tp *enginetest.Tape) {
+		"orphans come back three seconds later": {eviction, delayReconnects, "outage"},
+		"nobody knows how long attempts took": {atOnce, func(tp *enginetest.Recording) {
 			for _, f := range tp.Facts {
 				if f.Connection != nil {
 					f.Connection.TookNS, f.Connection.AcceptedNS = 0, 0
 				}
 			}
 		}, "reconnects"},
-		"twenty proxies never come back": {eviction, func(tp *enginetest.Tape) {
+		"twenty proxies never come back": {eviction, func(tp *enginetest.Recording) {
 			left := 20
 			chosen := map[string]bool{}
 			begin := tp.Facts[tp.StepBegin(connections.StepWatch)].T
-			without(tp, func(c *recording.Connection) bool {
+			dropProxyEvents(tp, func(c *recording.Connection) bool {
 				if c.Event == recording.Connected && c.AtNS > begin && left > 0 && !chosen[c.Proxy] {
 					left--
 					chosen[c.Proxy] = true
@@ -140,23 +140,23 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 				return chosen[c.Proxy]
 			})
 		}, "all-back"},
-		"kube-proxy says that it writes rules ten seconds later than it does": {restartOfPods, func(tp *enginetest.Tape) {
-			said(tp, func(f *recording.Fact, s kubeproxy.Saying) bool {
-				if s.What != kubeproxy.Told {
+		"kube-proxy says that it writes rules ten seconds later than it does": {restartOfPods, func(tp *enginetest.Recording) {
+			filterKubeProxyLog(tp, func(f *recording.Record, s kubeproxy.LogEntry) bool {
+				if s.Kind != kubeproxy.SliceChanged {
 					const layout = "0102 15:04:05.000000"
 					f.Log.Line = "I" + tp.Header.Base.Add(s.At+10*time.Second).UTC().Format(layout) + f.Log.Line[1+len(layout):]
 				}
 				return true
 			})
 		}, "reconnects"},
-		"pods are led to by kube-proxy while they are Ready, to the instant": {evictionOfPods, func(tp *enginetest.Tape) { followReadiness(tp) }, "reconnects"},
+		"pods are led to by kube-proxy while they are Ready, to the instant": {evictionOfPods, func(tp *enginetest.Recording) { followReadiness(tp) }, "reconnects"},
 	} {
-		enginetest.AlterBreaks(t, name, c.recording, c.alter, c.claim)
+		enginetest.AssertTamperingBreaks(t, name, c.recording, c.alter, c.claim)
 	}
 }
 
 // delayReconnects delays each displaced proxy's reconnect by three seconds.
-func dawdle(tp *enginetest.Tape) {
+func delayReconnects(tp *enginetest.Recording) {
 	lost := map[string]bool{}
 	for i := range tp.Facts {
 		switch c := tp.Facts[i].Connection; {
@@ -171,8 +171,8 @@ func dawdle(tp *enginetest.Tape) {
 }
 
 // filterKubeProxyLog keeps only the chosen lines of kube-proxy's log.
-func said(tp *enginetest.Tape, chosen func(f *recording.Fact, s kubeproxy.Saying) bool) {
-	tp.Keep(func(_ int, f *recording.Fact) bool {
+func filterKubeProxyLog(tp *enginetest.Recording, chosen func(f *recording.Record, s kubeproxy.LogEntry) bool) {
+	tp.Keep(func(_ int, f *recording.Record) bool {
 		if f.Log == nil || f.Log.Component != kubeproxy.Component {
 			return true
 		}
@@ -183,14 +183,14 @@ func said(tp *enginetest.Tape, chosen func(f *recording.Fact, s kubeproxy.Saying
 
 // followReadiness removes the EndpointSlices, so that the model routes to Ready replicas without
 // kube-proxy's delay.
-func followReadiness(tp *enginetest.Tape) {
-	tp.Keep(func(_ int, f *recording.Fact) bool {
+func followReadiness(tp *enginetest.Recording) {
+	tp.Keep(func(_ int, f *recording.Record) bool {
 		return f.Object == nil || f.Object.Resource != series.EndpointSlices
 	})
 }
 
 // pinToOneReplica sends every connection that starts after record i to the same replica.
-func stick(tp *enginetest.Tape, i int) {
+func pinToOneReplica(tp *enginetest.Recording, i int) {
 	to, current := "", map[string]string{}
 	from := tp.Facts[i].T
 	for _, f := range tp.Facts {
@@ -215,23 +215,23 @@ func stick(tp *enginetest.Tape, i int) {
 	}
 }
 
-func TestWhatIsNotKnownIsInconclusive(t *testing.T) {
+func TestMissingDataIsInconclusive(t *testing.T) {
 	t.Parallel()
-	insert := func(f recording.Fact) func(tp *enginetest.Tape) {
-		return func(tp *enginetest.Tape) {
+	insert := func(f recording.Record) func(tp *enginetest.Recording) {
+		return func(tp *enginetest.Recording) {
 			i := tp.StepBegin(connections.StepWatch)
 			f.T = tp.Facts[i].T
-			tp.Facts = append(tp.Facts[:i+1], append([]recording.Fact{f}, tp.Facts[i+1:]...)...)
+			tp.Facts = append(tp.Facts[:i+1], append([]recording.Record{f}, tp.Facts[i+1:]...)...)
 		}
 	}
 	for name, c := range map[string]struct {
-		alter func(tp *enginetest.Tape)
+		alter func(tp *enginetest.Recording)
 		want  string
 		of    string
 	}{
-		"the proxies were starved": {insert(recording.Fact{Late: &recording.Late{Sampler: recording.FleetSampler, ByNS: int64(800 * time.Millisecond)}}), "starved for 800ms", scaleOut},
-		"orphans come back three seconds later, on a machine that can make them": {dawdle, "the machine was too slow to tell, an attempt to connect took", atOnce},
-		"a proxy is connected twice": {func(tp *enginetest.Tape) {
+		"the proxies were starved": {insert(recording.Record{Late: &recording.LateTick{Sampler: recording.FleetSampler, ByNS: int64(800 * time.Millisecond)}}), "starved for 800ms", scaleOut},
+		"orphans come back three seconds later, on a machine that can make them": {delayReconnects, "the machine was too slow to tell, an attempt to connect took", atOnce},
+		"a proxy is connected twice": {func(tp *enginetest.Recording) {
 			for i, f := range tp.Facts[tp.StepBegin(connections.StepWatch):] {
 				if f.Connection != nil && f.Connection.Event == recording.Closed {
 					tp.Drop(i + tp.StepBegin(connections.StepWatch))
@@ -239,25 +239,25 @@ func TestWhatIsNotKnownIsInconclusive(t *testing.T) {
 				}
 			}
 		}, "it has a connection", scaleOut},
-		"no replica was ever ready": {func(tp *enginetest.Tape) {
-			tp.Keep(func(_ int, f *recording.Fact) bool { return f.Replica == nil })
+		"no replica was ever ready": {func(tp *enginetest.Recording) {
+			tp.Keep(func(_ int, f *recording.Record) bool { return f.Replica == nil })
 		}, "no replica of istiod was Ready", scaleOut},
-		"kube-proxy said nothing": {func(tp *enginetest.Tape) {
-			said(tp, func(*recording.Fact, kubeproxy.Saying) bool { return false })
+		"kube-proxy said nothing": {func(tp *enginetest.Recording) {
+			filterKubeProxyLog(tp, func(*recording.Record, kubeproxy.LogEntry) bool { return false })
 		}, "and kube-proxy of 0", restartOfPods},
-		"kube-proxy was not told of a change": {func(tp *enginetest.Tape) {
+		"kube-proxy was not told of a change": {func(tp *enginetest.Recording) {
 			begin := tp.Facts[tp.StepBegin(connections.StepRestart)].At()
 			gone := false
-			said(tp, func(_ *recording.Fact, s kubeproxy.Saying) bool {
-				if s.What == kubeproxy.Told && !gone && s.At > begin {
+			filterKubeProxyLog(tp, func(_ *recording.Record, s kubeproxy.LogEntry) bool {
+				if s.Kind == kubeproxy.SliceChanged && !gone && s.At > begin {
 					gone = true
 					return false
 				}
 				return true
 			})
 		}, "the recorder was told of", restartOfPods},
-		"there is no proxy": {func(tp *enginetest.Tape) {
-			tp.Keep(func(_ int, f *recording.Fact) bool { return f.Replica == nil && f.Connection == nil })
+		"there is no proxy": {func(tp *enginetest.Recording) {
+			tp.Keep(func(_ int, f *recording.Record) bool { return f.Replica == nil && f.Connection == nil })
 		}, "tells of no proxy", scaleOut},
 	} {
 		t.Run(name, func(t *testing.T) {

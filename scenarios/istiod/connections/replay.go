@@ -20,24 +20,24 @@ const (
 	// gave 3.7 to 3.9 standard deviations, against 4.3 with 30,000 runs.
 	runs = 1000
 	// preciseRuns is the number of runs for borderline results. Ten of them exceed the limit.
-	closeRuns = 10_000
+	preciseRuns = 10_000
 	// seed is fixed so that verdicts are reproducible.
 	seed = 1
 	// maxLateness is how late an event may be observed. At half the sample interval, a sample is
 	// wrong by at most half an interval's events.
-	lateness = reading / 2
+	maxLateness = sampleInterval / 2
 	// timingTolerance is the usual delay in observing an admission or a replica's removal. A first
 	// response takes 10 to 100 ms on a busy machine; longer delays are recorded as late ticks.
-	timing = 100 * time.Millisecond
+	timingTolerance = 100 * time.Millisecond
 	// slowAttempt is the longest delay that the machine may add to a connection attempt. A slower
 	// attempt ends in a different sample than it would on an idle machine.
-	slow = reading
+	slowAttempt = sampleInterval
 )
 
 // replay simulates the model with the events of one recording. All claims of a prediction share
 // one, so the model runs once per recording.
 type replay struct {
-	fleet Fleet
+	fleet MeshParams
 
 	once   sync.Once
 	of     *series.Set
@@ -45,15 +45,15 @@ type replay struct {
 	bands  *connmodel.Bands
 	err    error // why the recording cannot be simulated
 	// preciseBands lazily computes the bands of preciseRuns.
-	closer func() (*connmodel.Bands, error)
+	preciseBands func() (*connmodel.Bands, error)
 }
 
 // load runs the model for a recording on the first call. The error explains what the recording is
 // missing.
-func (r *replay) over(set *series.Set) error {
+func (r *replay) load(set *series.Set) error {
 	r.once.Do(func() {
 		r.of = set
-		r.err = r.play(set)
+		r.err = r.simulateRecording(set)
 	})
 	if r.of != set {
 		return fmt.Errorf("a prediction is for one recording")
@@ -61,59 +61,59 @@ func (r *replay) over(set *series.Set) error {
 	return r.err
 }
 
-func (r *replay) play(set *series.Set) error {
+func (r *replay) simulateRecording(set *series.Set) error {
 	var ok bool
 	if r.window, ok = set.Resolve(r.fleet.window()); !ok {
 		return fmt.Errorf("the script did not reach the end of %q", r.fleet.window().To)
 	}
-	if set.Fleet == nil {
+	if set.Mesh == nil {
 		return fmt.Errorf("the recording tells of no proxy")
 	}
 	for _, l := range set.LateIn(recording.FleetSampler, r.window) {
-		if l.By() > lateness {
+		if l.By() > maxLateness {
 			return fmt.Errorf("the proxies were starved for %s until %s: their times are not to be trusted", l.By(), l.To)
 		}
 	}
-	sources := []string{recording.Connections}
-	if set.Fleet.Service != nil {
+	sources := []string{recording.ConnectionsResource}
+	if set.Mesh.Service != nil {
 		sources = append(sources, series.EndpointSlices)
 	}
 	if gaps := set.GapsOf(sources, r.window); len(gaps) > 0 {
 		return fmt.Errorf("the %s was cut from %s to %s: %s", gaps[0].Source(), gaps[0].From, gaps[0].To, gaps[0].Reason)
 	}
-	plan, err := r.fleet.plan(set.Fleet, r.window)
+	plan, err := r.fleet.plan(set.Mesh, r.window)
 	if err != nil {
 		return err
 	}
-	r.closer = sync.OnceValues(func() (*connmodel.Bands, error) { return simulate(plan, closeRuns) })
+	r.preciseBands = sync.OnceValues(func() (*connmodel.Bands, error) { return simulate(plan, preciseRuns) })
 	r.bands, err = simulate(plan, runs)
 	return err
 }
 
-func simulate(plan connmodel.Plan, runs int) (*connmodel.Bands, error) {
+func simulate(plan connmodel.SimulationPlan, runs int) (*connmodel.Bands, error) {
 	bands, err := connmodel.Simulate(context.Background(), plan, runs, seed)
 	if err != nil {
 		return nil, err
 	}
-	bands.Timing = timing
+	bands.Timing = timingTolerance
 	return bands, nil
 }
 
 // comparison compares the recording with the model's bands. chance is true if a mismatch is small
 // enough to be random.
-type look func(*connmodel.Bands) (f judge.Finding, chance bool, err error)
+type comparison func(*connmodel.Bands) (f judge.Finding, chance bool, err error)
 
 // compareWithRecheck runs a comparison, and repeats it with more model runs if a mismatch may be
 // random.
-func (r *replay) weigh(at look) (judge.Finding, error) {
+func (r *replay) compareWithRecheck(at comparison) (judge.Finding, error) {
 	f, chance, err := at(r.bands)
 	if err == nil && f.Status == judge.Broken && chance {
-		if closer, tooMany := r.closer(); tooMany == nil { // on error, keep the first result
+		if closer, tooMany := r.preciseBands(); tooMany == nil { // on error, keep the first result
 			f, chance, err = at(closer)
 		}
 	}
 	if err == nil && f.Status == judge.Broken {
-		f.Status, f.Why = r.off(chance, f.Why)
+		f.Status, f.Why = r.mismatchStatus(chance, f.Why)
 	}
 	return f, err
 }
@@ -121,13 +121,13 @@ func (r *replay) weigh(at look) (judge.Finding, error) {
 // mismatchStatus returns the status of a claim that does not match the model. It is broken, unless
 // a slow machine or chance could explain it. A run has eight such claims, so up to 1 % of runs miss
 // one even if the model is right.
-func (r *replay) off(chance bool, why string) (judge.Status, string) {
+func (r *replay) mismatchStatus(chance bool, why string) (judge.Status, string) {
 	var longest time.Duration
 	for _, a := range r.bands.Plan.Attempts {
-		longest = max(longest, a.Takes())
+		longest = max(longest, a.MaxDuration())
 	}
 	switch {
-	case longest > slow:
+	case longest > slowAttempt:
 		return judge.Inconclusive, fmt.Sprintf("the machine was too slow to tell, an attempt to connect took %.1f s: %s", longest.Seconds(), why)
 	case chance:
 		return judge.Inconclusive, "so little off that it may be chance, which another run tells: " + why
@@ -144,7 +144,7 @@ func (r *replay) at(reading int) time.Duration {
 // sample, for which the model has no preceding second.
 func (r *replay) observed(s *series.Series, in series.Interval, scale float64) []connmodel.Observation {
 	var out []connmodel.Observation
-	for _, p := range s.Readings(r.window, reading) {
+	for _, p := range s.SampleEvery(r.window, sampleInterval) {
 		if p.T > r.window.From && in.Contains(p.T) {
 			out = append(out, connmodel.Observation{At: p.T - r.window.From, Value: p.Value.Num * scale})
 		}
@@ -155,9 +155,9 @@ func (r *replay) observed(s *series.Series, in series.Interval, scale float64) [
 // outage is the time from the loss of a proxy's replica until the proxy reconnects, including the
 // time it takes to notice.
 type outage struct {
-	proxy    string
-	from, to time.Duration
-	over     bool
+	proxy     string
+	from, to  time.Duration
+	recovered bool
 }
 
 // byLength returns the outages from shortest to longest. Those that never recovered sort last.
@@ -165,9 +165,9 @@ func byLength(all []outage) []outage {
 	out := slices.Clone(all)
 	slices.SortStableFunc(out, func(a, b outage) int {
 		switch {
-		case a.over && !b.over:
+		case a.recovered && !b.recovered:
 			return -1
-		case b.over && !a.over:
+		case b.recovered && !a.recovered:
 			return 1
 		}
 		return cmp.Compare(a.to-a.from, b.to-b.from)
@@ -176,7 +176,7 @@ func byLength(all []outage) []outage {
 }
 
 // outages returns the outage of every connection whose replica went away during the window.
-func (r *replay) outages(fleet *series.Fleet) []outage {
+func (r *replay) outages(fleet *series.ConnectionHistory) []outage {
 	left := map[string]time.Duration{}
 	for _, x := range fleet.Replicas {
 		if n := len(x.Ready); n > 0 && r.window.Contains(x.Ready[n-1].To) && x.Ready[n-1].To < r.window.To {
@@ -190,7 +190,7 @@ func (r *replay) outages(fleet *series.Fleet) []outage {
 		if gone, ok := left[c.Replica]; ok && c.From <= gone && c.To >= gone {
 			o := outage{proxy: c.Proxy, from: gone, to: r.window.To}
 			if at, ok := next[c.Proxy]; ok && at <= r.window.To {
-				o.to, o.over = at, true
+				o.to, o.recovered = at, true
 			}
 			out = append(out, o)
 		}

@@ -17,9 +17,9 @@ import (
 
 // RestartParams are the parameters of istiod-restart.
 type RestartParams struct {
-	Fleet
-	To       string             `json:"to" doc:"version of istiod that takes the place of the cell's, a release or directory@release; empty: the same again"`
-	MaxSurge intorpercent.Share `json:"maxSurge" doc:"how many replicas there may be beyond the others while they are replaced, a number or a percentage, rounded up; the chart's default is 100%"`
+	MeshParams
+	To       string                    `json:"to" doc:"version of istiod that takes the place of the cell's, a release or directory@release; empty: the same again"`
+	MaxSurge intorpercent.IntOrPercent `json:"maxSurge" doc:"how many replicas there may be beyond the others while they are replaced, a number or a percentage, rounded up; the chart's default is 100%"`
 }
 
 // StepRestart is the step that replaces the replicas.
@@ -27,7 +27,7 @@ const StepRestart = "restart istiod"
 
 // RestartScenario implements istiod-restart: every istiod replica is replaced, as in a rollout
 // restart or an upgrade. All connections move, and those that moved together later expire together.
-type RestartScenario struct{ Base }
+type RestartScenario struct{ BaseScenario }
 
 var (
 	_ scenario.Scenario = RestartScenario{}
@@ -41,22 +41,22 @@ func (RestartScenario) Summary() string {
 }
 
 func (RestartScenario) Needs(params any) cluster.Capabilities {
-	return params.(*RestartParams).Fleet.Needs()
+	return params.(*RestartParams).MeshParams.Needs()
 }
 
 func (RestartScenario) Defaults() any {
-	return &RestartParams{Fleet: DefaultFleet(4, 300), MaxSurge: intorpercent.Share{Value: 100, Percent: true}}
+	return &RestartParams{MeshParams: DefaultMeshParams(4, 300), MaxSurge: intorpercent.IntOrPercent{Value: 100, Percent: true}}
 }
 
 func (RestartScenario) Check(params any, _ map[string]string) error {
 	p := params.(*RestartParams)
 	if v := scenario.ModelVersion(p.To); p.To != "" && !semver.IsValid(v) {
-		return scenario.Refuse("to", "%q is no version, expected one that `reckon build --list` has, or directory@version", p.To)
+		return scenario.NewFieldError("to", "%q is no version, expected one that `reckon build --list` has, or directory@version", p.To)
 	}
 	if p.MaxSurge.Value < 1 {
-		return scenario.Refuse("maxSurge", "%s lets no replica begin before another has gone, and none goes before: expected at least one replica", p.MaxSurge)
+		return scenario.NewFieldError("maxSurge", "%s lets no replica begin before another has gone, and none goes before: expected at least one replica", p.MaxSurge)
 	}
-	return p.Fleet.Check()
+	return p.MeshParams.Check()
 }
 
 // Releases returns the cell's istiod version and the version that replaces it, or nil for a plain
@@ -69,33 +69,35 @@ func (RestartScenario) Releases(params any) map[string][]string {
 	return map[string][]string{scenario.Istiod: {"", p.To}}
 }
 
-func (RestartScenario) Expected(params any) time.Duration {
+func (RestartScenario) ExpectedDuration(params any) time.Duration {
 	p := params.(*RestartParams)
 	batches := (p.Replicas + p.surge() - 1) / p.surge()
-	return time.Duration(batches)*Start + p.Fleet.Expected(p.settled())
+	return time.Duration(batches)*NominalStartTime + p.MeshParams.Expected(p.settleTime())
 }
 
 // surge returns MaxSurge as a number of replicas.
-func (p *RestartParams) surge() int { return max(1, min(p.Replicas, p.MaxSurge.Of(p.Replicas, true))) }
+func (p *RestartParams) surge() int {
+	return max(1, min(p.Replicas, p.MaxSurge.Resolve(p.Replicas, true)))
+}
 
 // events returns the model's events. An old replica stops when a new one is Ready.
 func (p *RestartParams) events() []connmodel.Event {
-	return connmodel.Restart{Replicas: p.Replicas, Batch: p.surge(), ReadyAfter: Start, How: Departure(SIGTERM)}.Events()
+	return connmodel.Restart{Replicas: p.Replicas, Batch: p.surge(), ReadyAfter: NominalStartTime, How: DepartureFor(SIGTERM)}.Events()
 }
 
 // settleTime returns how long to observe: until the wave of reconnects one lifetime after the
 // restart has passed.
-func (p *RestartParams) settled() time.Duration { return p.Lifetime().Longest() + echoTail }
+func (p *RestartParams) settleTime() time.Duration { return p.Lifetime().Longest() + echoTail }
 
 // echoTail extends that wave by the time the proxies needed to reconnect during the restart.
 const echoTail = 25 * time.Second
 
 // Script replaces all replicas and observes for one connection lifetime.
-func (RestartScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
+func (RestartScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
 	p := params.(*RestartParams)
-	return p.Fleet.Script(ctx, st, Stimulus{
-		Step: StepRestart, Replicas: p.Replicas, Settled: p.settled(),
-		Do: func(ctx context.Context, st *driver.Stage) error {
+	return p.MeshParams.Script(ctx, st, Action{
+		Step: StepRestart, Replicas: p.Replicas, SettleTime: p.settleTime(),
+		Do: func(ctx context.Context, st *driver.Driver) error {
 			spec := p.Istiod()
 			spec.Version = p.To
 			return st.ControlPlane.Restart(ctx, spec, p.surge())
@@ -107,36 +109,36 @@ func (RestartScenario) Script(ctx context.Context, params any, st *driver.Stage)
 // recorded times.
 func (RestartScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*RestartParams)
-	n, err := p.Nominal(p.events())
+	n, err := p.SimulateNominal(p.events())
 	if err != nil {
 		return judge.Prediction{}, err
 	}
-	k := NewKey(p.Fleet, in)
+	k := NewClaimBuilder(p.MeshParams, in)
 	typical, longest := n.OutageTexts()
 	out := k.Prediction(in.Guards, n)
 	// New replicas become Ready at different times while old ones still run, so nominal times
 	// cannot predict this peak.
 	for i := range out.Guards {
-		if out.Guards[i].ID == HottestGuard {
+		if out.Guards[i].ID == HottestReplicaGuard {
 			out.Guards[i].Expected = nil
 		}
 	}
-	out.Claims = append(k.Steady(),
-		k.Spread(StepRestart, n.SpreadText(), connmodel.RuleTerm, connmodel.RuleChoice),
-		k.Reconnects(StepRestart, n.RateText(p.Lifetime().Shortest()), connmodel.RuleTerm, connmodel.RuleEcho),
-		k.Even(StepRestart, n.EvenText(), connmodel.RuleHardEnd))
-	out.Claims = append(out.Claims, k.Outages(typical, longest)...)
-	out.Claims = append(out.Claims, k.Back(n))
-	out.Tables = []judge.Table{p.laws(), n.Table("the fleet after the restart")}
+	out.Claims = append(k.SteadyClaims(),
+		k.SpreadClaim(StepRestart, n.SpreadText(), connmodel.RuleTerm, connmodel.RuleChoice),
+		k.ReconnectsClaim(StepRestart, n.RateText(p.Lifetime().Shortest()), connmodel.RuleTerm, connmodel.RuleEcho),
+		k.EvenAgainClaim(StepRestart, n.EvenText(), connmodel.RuleHardEnd))
+	out.Claims = append(out.Claims, k.OutageClaims(typical, longest)...)
+	out.Claims = append(out.Claims, k.AllConnectedClaim(n))
+	out.Tables = []judge.Table{p.formulaTable(), n.Table("the fleet after the restart")}
 	return out, nil
 }
 
-func (p *RestartParams) laws() judge.Table {
-	f := connmodel.Fleet{Connections: p.Connections, Replicas: p.Replicas, Lifetime: p.Lifetime()}
+func (p *RestartParams) formulaTable() judge.Table {
+	f := connmodel.ProxyPool{Connections: p.Connections, Replicas: p.Replicas, Lifetime: p.Lifetime()}
 	from, to := p.Lifetime().Wave(1)
 	half, _ := p.Lifetime().HalfLife()
 	rate, chance := EquilibriumRows(f, "")
-	return Laws(
+	return FormulaTable(
 		rate, chance,
 		[2]string{"replicas replaced at once", fmt.Sprintf("%d of %d", p.surge(), p.Replicas)},
 		[2]string{"connections that move", fmt.Sprintf("all %d, those of early replicas to such as go later more than once", p.Connections)},

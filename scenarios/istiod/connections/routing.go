@@ -12,7 +12,7 @@ import (
 
 // routingRules returns the history of kube-proxy's rules for istiod's Service, in times since the
 // start of the window. It returns nil if proxies pick Ready replicas directly.
-func led(fleet *series.Fleet, replicas []presence, window series.Interval) ([]connmodel.Rules, error) {
+func routingRules(fleet *series.ConnectionHistory, replicas []readyPeriod, window series.Interval) ([]connmodel.ServiceRules, error) {
 	if fleet.Service == nil {
 		return nil, nil
 	}
@@ -28,12 +28,12 @@ func led(fleet *series.Fleet, replicas []presence, window series.Interval) ([]co
 		first = len(written) - 1
 	}
 	written[first].From, written[first].To = window.From, window.From
-	var out []connmodel.Rules
+	var out []connmodel.ServiceRules
 	for _, w := range written[first:] {
 		if w.From > window.To {
 			break
 		}
-		rules, err := numbers(w, replicas, window)
+		rules, err := toModelRules(w, replicas, window)
 		if err != nil {
 			return nil, err
 		}
@@ -48,8 +48,8 @@ func led(fleet *series.Fleet, replicas []presence, window series.Interval) ([]co
 
 // toModelRules converts kube-proxy rules to the model's replica indexes. A pod cannot be in the
 // rules before it is Ready, so if its readiness was observed later, the rules are delayed to match.
-func numbers(w kubeproxy.Rules, replicas []presence, window series.Interval) (connmodel.Rules, error) {
-	out := connmodel.Rules{Since: connmodel.Span{From: w.From - window.From, To: w.To - window.From}}
+func toModelRules(w kubeproxy.Rules, replicas []readyPeriod, window series.Interval) (connmodel.ServiceRules, error) {
+	out := connmodel.ServiceRules{Since: connmodel.Span{From: w.From - window.From, To: w.To - window.From}}
 	for _, pod := range w.Pods {
 		number := -1
 		for i, r := range replicas {
@@ -70,11 +70,11 @@ func numbers(w kubeproxy.Rules, replicas []presence, window series.Interval) (co
 // departure returns how a replica went away. The kubelet's timing depends on the machine, so it is
 // taken from the recording: a pod's connections end between the first and last observed disconnect,
 // and its network is gone once the kubelet reports it as terminated.
-func (p presence) departure(fleet *series.Fleet) connmodel.Departure {
+func (p readyPeriod) departure(fleet *series.ConnectionHistory) connmodel.Departure {
 	if fleet.Service == nil {
-		how := Departure(p.how)
+		how := DepartureFor(p.how)
 		if len(fleet.Attempts) > 0 && p.how != SIGSTOP {
-			how.Seen = p.ends(fleet)
+			how.Observed = p.disconnectDelays(fleet)
 		}
 		return how
 	}
@@ -92,7 +92,7 @@ func (p presence) departure(fleet *series.Fleet) connmodel.Departure {
 
 // disconnectDelays returns how long after a process went away each of its connections was observed
 // to end.
-func (p presence) ends(fleet *series.Fleet) []time.Duration {
+func (p readyPeriod) disconnectDelays(fleet *series.ConnectionHistory) []time.Duration {
 	var out []time.Duration
 	for i := range fleet.Connections {
 		if c := &fleet.Connections[i]; c.Replica == p.name && c.From <= p.to && c.To >= p.to {
@@ -106,14 +106,14 @@ func (p presence) ends(fleet *series.Fleet) []time.Duration {
 // ignoring those that reached their maximum age. With no such connections it is the removal time.
 // The removal is observed through the API server and can lag, so p.to is moved up to the first
 // disconnect.
-func (p *presence) cutBy(fleet *series.Fleet) {
+func (p *readyPeriod) findConnectionLoss(fleet *series.ConnectionHistory) {
 	seen := p.to
 	p.cut = series.Interval{From: seen, To: seen}
 	found := false
 	for i := range fleet.Connections {
 		c := &fleet.Connections[i]
-		aged := c.Because == series.AfterGoAway && c.Asked < seen-notice
-		if c.Replica != p.name || c.To < seen-notice || c.Code == "" || aged {
+		aged := c.EndReason == series.AfterGoAway && c.GoAwayAt < seen-maxObservationDelay
+		if c.Replica != p.name || c.To < seen-maxObservationDelay || c.Code == "" || aged {
 			continue
 		}
 		if !found {

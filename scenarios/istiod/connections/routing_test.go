@@ -16,20 +16,20 @@ const s = time.Second
 
 // service returns the history of a Service with the given Ready pods at each time. kube-proxy sees
 // each change at once, starts syncing a second later and takes two seconds.
-func service(states map[time.Duration][]string) *kubeproxy.Record {
-	var out kubeproxy.Record
+func service(states map[time.Duration][]string) *kubeproxy.ServiceHistory {
+	var out kubeproxy.ServiceHistory
 	for at := time.Duration(0); at < time.Minute; at += s {
 		pods, ok := states[at]
 		if !ok {
 			continue
 		}
-		c := kubeproxy.Change{At: at, Slice: "s"}
+		c := kubeproxy.SliceChange{At: at, Slice: "s"}
 		for _, pod := range pods {
 			c.Endpoints = append(c.Endpoints, kubeproxy.Endpoint{Pod: pod, Ready: true, Serving: true})
 		}
 		out.Changes = append(out.Changes, c)
-		out.Said = append(out.Said, kubeproxy.Saying{At: at, What: kubeproxy.Told},
-			kubeproxy.Saying{At: at + 2*s, What: kubeproxy.Writes}, kubeproxy.Saying{At: at + 3*s, What: kubeproxy.Done, Took: 2 * s})
+		out.Log = append(out.Log, kubeproxy.LogEntry{At: at, Kind: kubeproxy.SliceChanged},
+			kubeproxy.LogEntry{At: at + 2*s, Kind: kubeproxy.WriteStarted}, kubeproxy.LogEntry{At: at + 3*s, Kind: kubeproxy.SyncDone, Took: 2 * s})
 	}
 	return &out
 }
@@ -38,39 +38,39 @@ func replica(name string, from, to time.Duration) series.Replica {
 	return series.Replica{Name: name, Ready: []series.Interval{{From: from, To: to}}}
 }
 
-func TestTheModelIsLedByWhatKubeProxyWrote(t *testing.T) {
+func TestRoutingRulesFollowKubeProxy(t *testing.T) {
 	t.Parallel()
 	window := series.Interval{From: 10 * s, To: 50 * s}
-	rules := func(from, to time.Duration, replicas ...int) connmodel.Rules {
-		return connmodel.Rules{Since: connmodel.Span{From: from, To: to}, Replicas: replicas}
+	rules := func(from, to time.Duration, replicas ...int) connmodel.ServiceRules {
+		return connmodel.ServiceRules{Since: connmodel.Span{From: from, To: to}, Replicas: replicas}
 	}
 	for name, c := range map[string]struct {
 		replicas []series.Replica
-		service  *kubeproxy.Record
-		want     []connmodel.Rules
+		service  *kubeproxy.ServiceHistory
+		want     []connmodel.ServiceRules
 		err      string
 	}{
 		"of processes nothing leads": {[]series.Replica{replica("a", 0, 50*s)}, nil, nil, ""},
 		"rules follow": {
 			[]series.Replica{replica("a", 0, 20*s), replica("b", 15*s, 50*s)}, service(map[time.Duration][]string{0: {"a"}, 15 * s: {"a", "b"}, 20 * s: {"b"}}),
-			[]connmodel.Rules{rules(0, 0, 0), rules(7*s, 8*s, 0, 1), rules(12*s, 13*s, 1)}, "",
+			[]connmodel.ServiceRules{rules(0, 0, 0), rules(7*s, 8*s, 0, 1), rules(12*s, 13*s, 1)}, "",
 		},
 		"those last written before the window are in force, and who was led to before that is forgotten": {
 			[]series.Replica{replica("x", 0, 4*s), replica("a", 0, 50*s), replica("b", 4*s, 50*s)}, service(map[time.Duration][]string{0: {"a", "x"}, 5 * s: {"a", "b"}}),
-			[]connmodel.Rules{rules(0, 0, 0, 1)}, "",
+			[]connmodel.ServiceRules{rules(0, 0, 0, 1)}, "",
 		},
 		"a pod that was seen Ready late is led to no sooner": {
 			[]series.Replica{replica("a", 0, 50*s), replica("b", 20*s, 50*s)}, service(map[time.Duration][]string{0: {"a"}, 15 * s: {"a", "b"}}),
-			[]connmodel.Rules{rules(0, 0, 0), rules(10*s, 10*s, 0, 1)}, "",
+			[]connmodel.ServiceRules{rules(0, 0, 0), rules(10*s, 10*s, 0, 1)}, "",
 		},
 		"nor what is written after that": {
 			[]series.Replica{replica("a", 0, 50*s), replica("b", 25*s, 50*s)}, service(map[time.Duration][]string{0: {"a"}, 15 * s: {"a", "b"}, 19 * s: {"a"}}),
-			[]connmodel.Rules{rules(0, 0, 0), rules(15*s, 15*s, 0, 1), rules(15*s, 15*s, 0)}, "",
+			[]connmodel.ServiceRules{rules(0, 0, 0), rules(15*s, 15*s, 0, 1), rules(15*s, 15*s, 0)}, "",
 		},
 		"one that comes back has another number": {
 			[]series.Replica{{Name: "a", Ready: []series.Interval{{From: 0, To: 20 * s}, {From: 30 * s, To: 50 * s}}}, replica("b", 0, 50*s)},
 			service(map[time.Duration][]string{0: {"a", "b"}, 20 * s: {"b"}, 30 * s: {"a", "b"}}),
-			[]connmodel.Rules{rules(0, 0, 0, 1), rules(12*s, 13*s, 1), rules(22*s, 23*s, 2, 1)}, "",
+			[]connmodel.ServiceRules{rules(0, 0, 0, 1), rules(12*s, 13*s, 1), rules(22*s, 23*s, 2, 1)}, "",
 		},
 		"what was in force at the begin must be known": {
 			[]series.Replica{replica("a", 0, 50*s)}, service(map[time.Duration][]string{15 * s: {"a"}}), nil, "in force at 10s",
@@ -79,13 +79,13 @@ func TestTheModelIsLedByWhatKubeProxyWrote(t *testing.T) {
 			[]series.Replica{replica("a", 0, 50*s)}, service(map[time.Duration][]string{0: {"x"}}), nil, "led to x",
 		},
 		"kube-proxy must have said it": {
-			[]series.Replica{replica("a", 0, 50*s)}, &kubeproxy.Record{Changes: []kubeproxy.Change{{Listed: true}}}, nil, "did not say when",
+			[]series.Replica{replica("a", 0, 50*s)}, &kubeproxy.ServiceHistory{Changes: []kubeproxy.SliceChange{{Listed: true}}}, nil, "did not say when",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			fleet := &series.Fleet{Replicas: c.replicas, Service: c.service}
-			got, err := led(fleet, Fleet{}.numbered(fleet, window), window)
+			fleet := &series.ConnectionHistory{Replicas: c.replicas, Service: c.service}
+			got, err := routingRules(fleet, MeshParams{}.readyPeriods(fleet, window), window)
 			if c.err != "" {
 				if err == nil || !strings.Contains(err.Error(), c.err) {
 					t.Errorf("error %v, want one with %q", err, c.err)
@@ -102,18 +102,18 @@ func TestTheModelIsLedByWhatKubeProxyWrote(t *testing.T) {
 	}
 }
 
-func TestAPodLeavesWhenItsKubeletGetsToIt(t *testing.T) {
+func TestPodDepartureUsesRecordedTimes(t *testing.T) {
 	t.Parallel()
-	ended := func(at time.Duration, because series.Ending, code string, asked time.Duration) series.Connection {
-		return series.Connection{Replica: "a", To: at, Because: because, Code: code, Asked: asked}
+	ended := func(at time.Duration, because series.EndReason, code string, asked time.Duration) series.Connection {
+		return series.Connection{Replica: "a", To: at, EndReason: because, Code: code, GoAwayAt: asked}
 	}
 	connections := []series.Connection{
 		ended(18*s, series.Lost, "Unavailable", 0),
 		ended(21*s, series.AfterGoAway, "Unavailable", 10*s), // reached its maximum age
-		ended(21*s, series.ByProxy, "", 0),
+		ended(21*s, series.ClosedByProxy, "", 0),
 		ended(22*s, series.Lost, "Unavailable", 0),
 		ended(23*s, series.AfterGoAway, "Unavailable", 22*s), // GOAWAY from istiod's shutdown
-		{Replica: "b", To: 30 * s, Because: series.Lost, Code: "Unavailable"},
+		{Replica: "b", To: 30 * s, EndReason: series.Lost, Code: "Unavailable"},
 	}
 	said := func(stopped, gone time.Duration) series.Replica {
 		r := replica("a", 0, 20*s)
@@ -121,42 +121,42 @@ func TestAPodLeavesWhenItsKubeletGetsToIt(t *testing.T) {
 		return r
 	}
 	for name, c := range map[string]struct {
-		fleet series.Fleet
+		fleet series.ConnectionHistory
 		want  connmodel.Departure
 	}{
-		"a process takes its connections along": {series.Fleet{Connections: connections, Replicas: []series.Replica{said(0, 20*s)}}, connmodel.Cut()},
+		"a process takes its connections along": {series.ConnectionHistory{Connections: connections, Replicas: []series.Replica{said(0, 20*s)}}, connmodel.Cut()},
 		"a pod's end when they do, and its network by when it has stopped": {
-			series.Fleet{Connections: connections, Replicas: []series.Replica{said(25*s, 26*s)}, Service: &kubeproxy.Record{}},
+			series.ConnectionHistory{Connections: connections, Replicas: []series.Replica{said(25*s, 26*s)}, Service: &kubeproxy.ServiceHistory{}},
 			connmodel.Departure{From: 2 * s, To: 3 * s, Stops: connmodel.Span{From: 3 * s, To: 5 * s}},
 		},
 		"or is gone, if nobody said that": {
-			series.Fleet{Connections: connections, Replicas: []series.Replica{said(0, 26*s)}, Service: &kubeproxy.Record{}},
+			series.ConnectionHistory{Connections: connections, Replicas: []series.Replica{said(0, 26*s)}, Service: &kubeproxy.ServiceHistory{}},
 			connmodel.Departure{From: 2 * s, To: 3 * s, Stops: connmodel.Span{From: 3 * s, To: 6 * s}},
 		},
 		"one without connections ends when it leaves": {
-			series.Fleet{Replicas: []series.Replica{said(25*s, 26*s)}, Service: &kubeproxy.Record{}}, connmodel.Departure{Stops: connmodel.Span{To: 5 * s}},
+			series.ConnectionHistory{Replicas: []series.Replica{said(25*s, 26*s)}, Service: &kubeproxy.ServiceHistory{}}, connmodel.Departure{Stops: connmodel.Span{To: 5 * s}},
 		},
 	} {
-		replicas := Fleet{}.numbered(&c.fleet, series.Interval{To: 50 * s})
-		replicas[0].how = Eviction
+		replicas := MeshParams{}.readyPeriods(&c.fleet, series.Interval{To: 50 * s})
+		replicas[0].how = EvictionAPI
 		if got := replicas[0].departure(&c.fleet); !cmp.Equal(got, c.want) || replicas[0].to != 20*s {
 			t.Errorf("%s: %+v at %s, want %+v at 20s", name, got, replicas[0].to, c.want)
 		}
 	}
 }
 
-func TestAPodThatIsSeenToLeaveLateLeftWithItsConnections(t *testing.T) {
+func TestLateObservedRemovalUsesFirstDisconnect(t *testing.T) {
 	t.Parallel()
 	left := replica("a", 0, 20*s)
 	left.Stopped = 21 * s
-	fleet := &series.Fleet{Replicas: []series.Replica{left}, Service: &kubeproxy.Record{}, Connections: []series.Connection{
-		{Replica: "a", To: 15 * s, Because: series.Lost, Code: "Unavailable"}, // long before
-		{Replica: "a", To: 20*s - 200*time.Millisecond, Because: series.Lost, Code: "Unavailable"},
-		{Replica: "a", To: 20*s - 100*time.Millisecond, Because: series.AfterGoAway, Code: "Unavailable", Asked: 20*s - 150*time.Millisecond},
+	fleet := &series.ConnectionHistory{Replicas: []series.Replica{left}, Service: &kubeproxy.ServiceHistory{}, Connections: []series.Connection{
+		{Replica: "a", To: 15 * s, EndReason: series.Lost, Code: "Unavailable"}, // long before
+		{Replica: "a", To: 20*s - 200*time.Millisecond, EndReason: series.Lost, Code: "Unavailable"},
+		{Replica: "a", To: 20*s - 100*time.Millisecond, EndReason: series.AfterGoAway, Code: "Unavailable", GoAwayAt: 20*s - 150*time.Millisecond},
 		// reached its maximum age
-		{Replica: "a", To: 20*s - 100*time.Millisecond, Because: series.AfterGoAway, Code: "Unavailable", Asked: 9 * s},
+		{Replica: "a", To: 20*s - 100*time.Millisecond, EndReason: series.AfterGoAway, Code: "Unavailable", GoAwayAt: 9 * s},
 	}}
-	got := Fleet{}.numbered(fleet, series.Interval{To: 50 * s})[0]
+	got := MeshParams{}.readyPeriods(fleet, series.Interval{To: 50 * s})[0]
 	want := connmodel.Departure{To: 100 * time.Millisecond, Stops: connmodel.Span{From: 100 * time.Millisecond, To: 1200 * time.Millisecond}}
 	if d := got.departure(fleet); !cmp.Equal(d, want) || got.to != 20*s-200*time.Millisecond {
 		t.Errorf("%+v at %s, want %+v at 19.8s", d, got.to, want)

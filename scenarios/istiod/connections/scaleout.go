@@ -15,7 +15,7 @@ import (
 
 // ScaleOutParams are the parameters of istiod-scale-out.
 type ScaleOutParams struct {
-	Fleet
+	MeshParams
 	To       int               `json:"to" min:"2" max:"40" doc:"replicas of istiod after the scale-out"`
 	Grow     int               `json:"grow" min:"0" max:"5000" doc:"proxies that come with it"`
 	GrowOver scenario.Duration `json:"growOver" max:"6h" doc:"over how long they come, evenly"`
@@ -26,7 +26,7 @@ const StepScale = "scale istiod out"
 
 // ScaleOutScenario implements istiod-scale-out: istiod gets more replicas, but connections move to
 // them only when they reach their maximum age.
-type ScaleOutScenario struct{ Base }
+type ScaleOutScenario struct{ BaseScenario }
 
 var _ scenario.Scenario = ScaleOutScenario{}
 
@@ -37,41 +37,41 @@ func (ScaleOutScenario) Summary() string {
 }
 
 func (ScaleOutScenario) Needs(params any) cluster.Capabilities {
-	return params.(*ScaleOutParams).Fleet.Needs()
+	return params.(*ScaleOutParams).MeshParams.Needs()
 }
 
 func (ScaleOutScenario) Defaults() any {
-	return &ScaleOutParams{Fleet: DefaultFleet(3, 300), To: 6}
+	return &ScaleOutParams{MeshParams: DefaultMeshParams(3, 300), To: 6}
 }
 
 func (ScaleOutScenario) Check(params any, _ map[string]string) error {
 	p := params.(*ScaleOutParams)
 	if p.To <= p.Replicas {
-		return scenario.Refuse("to", "%d replicas are no more than the %d there are at the begin", p.To, p.Replicas)
+		return scenario.NewFieldError("to", "%d replicas are no more than the %d there are at the begin", p.To, p.Replicas)
 	}
 	if p.Grow == 0 && p.GrowOver > 0 {
-		return scenario.Refuse("growOver", "%s for no proxy: set grow too", p.GrowOver)
+		return scenario.NewFieldError("growOver", "%s for no proxy: set grow too", p.GrowOver)
 	}
-	return p.Fleet.Check()
+	return p.MeshParams.Check()
 }
 
-func (ScaleOutScenario) Expected(params any) time.Duration {
+func (ScaleOutScenario) ExpectedDuration(params any) time.Duration {
 	p := params.(*ScaleOutParams)
-	return p.GrowOver.Std() + p.Fleet.Expected(p.Settled(p.events()))
+	return p.GrowOver.Std() + p.MeshParams.Expected(p.SettleTime(p.events()))
 }
 
 // events returns the model's events, timed from the scale-out.
 func (p *ScaleOutParams) events() []connmodel.Event {
-	ready := slices.Repeat([]time.Duration{Start}, p.To-p.Replicas)
+	ready := slices.Repeat([]time.Duration{NominalStartTime}, p.To-p.Replicas)
 	return append(connmodel.Ready(ready...), connmodel.Arrive(p.Grow, 0, p.GrowOver.Std())...)
 }
 
 // Script scales istiod out and optionally adds proxies at the same time.
-func (ScaleOutScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
+func (ScaleOutScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
 	p := params.(*ScaleOutParams)
-	return p.Fleet.Script(ctx, st, Stimulus{
-		Step: StepScale, Replicas: p.To, Settled: p.Settled(p.events()),
-		Do: func(ctx context.Context, st *driver.Stage) error {
+	return p.MeshParams.Script(ctx, st, Action{
+		Step: StepScale, Replicas: p.To, SettleTime: p.SettleTime(p.events()),
+		Do: func(ctx context.Context, st *driver.Driver) error {
 			if err := st.ControlPlane.Scale(ctx, p.To); err != nil || p.Grow == 0 {
 				return err
 			}
@@ -84,31 +84,31 @@ func (ScaleOutScenario) Script(ctx context.Context, params any, st *driver.Stage
 // recorded times.
 func (ScaleOutScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*ScaleOutParams)
-	n, err := p.Nominal(p.events())
+	n, err := p.SimulateNominal(p.events())
 	if err != nil {
 		return judge.Prediction{}, err
 	}
-	k := NewKey(p.Fleet, in)
+	k := NewClaimBuilder(p.MeshParams, in)
 	out := k.Prediction(in.Guards, n)
-	out.Claims = append(k.Steady(),
-		k.Spread(StepScale, n.SpreadText(), connmodel.RuleScaleOut, connmodel.RuleHardEnd, connmodel.RuleGrowth),
-		k.Reconnects(StepScale, fmt.Sprintf("%.2f 1/s throughout", n.Fleet().ReconnectRate()), connmodel.RuleSteadyRate),
-		k.Even(StepScale, n.EvenText(), connmodel.RuleHardEnd),
-		k.Back(n))
-	out.Tables = []judge.Table{p.laws(), n.Table("the fleet after the scale-out")}
+	out.Claims = append(k.SteadyClaims(),
+		k.SpreadClaim(StepScale, n.SpreadText(), connmodel.RuleScaleOut, connmodel.RuleHardEnd, connmodel.RuleGrowth),
+		k.ReconnectsClaim(StepScale, fmt.Sprintf("%.2f 1/s throughout", n.FinalState().ReconnectRate()), connmodel.RuleSteadyRate),
+		k.EvenAgainClaim(StepScale, n.EvenText(), connmodel.RuleHardEnd),
+		k.AllConnectedClaim(n))
+	out.Tables = []judge.Table{p.formulaTable(), n.Table("the fleet after the scale-out")}
 	return out, nil
 }
 
-func (p *ScaleOutParams) laws() judge.Table {
+func (p *ScaleOutParams) formulaTable() judge.Table {
 	s := connmodel.ScaleOut{Connections: p.Connections, From: p.Replicas, To: p.To, Joining: p.Grow, Lifetime: p.Lifetime()}
-	f := s.Fleet()
+	f := s.FinalPool()
 	life := p.Lifetime()
 	rate, chance := EquilibriumRows(f, " at the end")
-	return Laws(
+	return FormulaTable(
 		rate, chance,
 		[2]string{"CoV when the new replicas are Ready", fmt.Sprintf("%.0f %%", 100*s.CoV(0))},
 		[2]string{"and half a mean life later", fmt.Sprintf("%.0f %%", 100*s.CoV(life.Mean()/2))},
-		[2]string{"nine in ten connections have chosen anew after", Seconds(life.Shortest())},
-		[2]string{"all of them after", Seconds(life.Longest())},
+		[2]string{"nine in ten connections have chosen anew after", FormatSeconds(life.Shortest())},
+		[2]string{"all of them after", FormatSeconds(life.Longest())},
 	)
 }

@@ -18,14 +18,14 @@ const (
 )
 
 // Action is the change that a scenario makes to istiod, run as its own script step.
-type Stimulus struct {
+type Action struct {
 	Step string
 	// Do starts the change. It need not wait for replicas; the next step does.
-	Do func(ctx context.Context, st *driver.Stage) error
+	Do func(ctx context.Context, st *driver.Driver) error
 	// Replicas is the number of replicas after the change.
 	Replicas int
 	// SettleTime is how long the model then takes to rebalance.
-	Settled time.Duration
+	SettleTime time.Duration
 }
 
 // StepReady is the step that waits for the replicas to be Ready after the action.
@@ -33,11 +33,11 @@ const StepReady = "replicas get ready"
 
 // Script starts istiod and the proxies, runs the action, and observes until the connections should
 // be balanced again.
-func (f Fleet) Script(ctx context.Context, st *driver.Stage, s Stimulus) error {
+func (f MeshParams) Script(ctx context.Context, st *driver.Driver, s Action) error {
 	cp := st.ControlPlane
 	watch := f.Watch.Std()
 	if watch == 0 {
-		watch = s.Settled + margin
+		watch = s.SettleTime + margin
 	}
 	for _, step := range []struct {
 		name string
@@ -45,12 +45,12 @@ func (f Fleet) Script(ctx context.Context, st *driver.Stage, s Stimulus) error {
 	}{
 		{StepDeploy, func(ctx context.Context) error { return cp.Deploy(ctx, f.Istiod()) }},
 		{StepConnect, func(ctx context.Context) error { return cp.Connect(ctx, f.Proxies()) }},
-		{StepSteady, func(ctx context.Context) error { return st.Pass(ctx, f.Steady.Std()) }},
+		{StepSteady, func(ctx context.Context) error { return st.Sleep(ctx, f.Steady.Std()) }},
 		{s.Step, func(ctx context.Context) error { return s.Do(ctx, st) }},
-		{StepReady, func(ctx context.Context) error { return cp.AwaitReady(ctx, s.Replicas, st.Patience(readyLimit)) }},
-		{StepWatch, func(ctx context.Context) error { return st.Pass(ctx, watch) }},
+		{StepReady, func(ctx context.Context) error { return cp.AwaitReady(ctx, s.Replicas, st.AdjustTimeout(readyLimit)) }},
+		{StepWatch, func(ctx context.Context) error { return st.Sleep(ctx, watch) }},
 	} {
-		if err := st.Step(ctx, step.name, step.do); err != nil {
+		if err := st.RunStep(ctx, step.name, step.do); err != nil {
 			return err
 		}
 	}
@@ -59,10 +59,10 @@ func (f Fleet) Script(ctx context.Context, st *driver.Stage, s Stimulus) error {
 
 // Expected estimates the script's duration with nominal startup times. It omits half of the ramp, a
 // few seconds, because the estimate is part of the plan hash that pipelines pin.
-func (f Fleet) Expected(settled time.Duration) time.Duration {
+func (f MeshParams) Expected(settled time.Duration) time.Duration {
 	watch := f.Watch.Std()
 	if watch == 0 {
 		watch = settled + margin
 	}
-	return 2*Start + f.admission() + f.Steady.Std() + Start + watch
+	return 2*NominalStartTime + f.admissionTime() + f.Steady.Std() + NominalStartTime + watch
 }

@@ -12,13 +12,13 @@ const real = "../../../results/baselines/istiod-cost/grid-connections-50-endpoin
 
 func TestARealRecordingPasses(t *testing.T) {
 	t.Parallel()
-	enginetest.Pass(t, real)
+	enginetest.AssertPass(t, real)
 }
 
-func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
+func TestTamperedRecordingsBreakClaims(t *testing.T) {
 	t.Parallel()
-	times := func(factor float64, series, label, value string) func(tp *enginetest.Tape) {
-		return func(tp *enginetest.Tape) {
+	times := func(factor float64, series, label, value string) func(tp *enginetest.Recording) {
+		return func(tp *enginetest.Recording) {
 			for i, f := range tp.Facts {
 				if s := f.Sample; s != nil && s.Series == series && s.Labels[label] == value {
 					other := *s
@@ -29,7 +29,7 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct {
-		alter func(tp *enginetest.Tape)
+		alter func(tp *enginetest.Recording)
 		claim string
 	}{
 		"the heap keeps what was sent":              {times(3, recording.LiveHeap, "at", "after the slow ramp"), "live-heap"},
@@ -39,16 +39,18 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 		"the burst takes ten times":                 {times(10, recording.PeakMemory, "replica", "istiod-1"), "burst"},
 		"every second proxy is pushed to once more": {times(1.5, "pilot_xds_pushes", "replica", "istiod-0"), "answers"},
 		"istiod knows half of the mesh":             {times(0.5, "pilot_services", "replica", "istiod-0"), "services"},
-		"a proxy stays away": {func(tp *enginetest.Tape) {
-			tp.Keep(func(_ int, f *recording.Fact) bool {
+		"a proxy stays away": {func(tp *enginetest.Recording) {
+			tp.Keep(func(_ int, f *recording.Record) bool {
 				c := f.Connection
-				return c == nil || c.Proxy != "proxy-00007" || c.Replica != "istiod-1" || c.Event == recording.Left
+				return c == nil || c.Proxy != "proxy-00007" || c.Replica != "istiod-1" || c.Event == recording.ProxyStopped
 			})
 		}, "connected-again"},
-		"a proxy never comes": {func(tp *enginetest.Tape) {
-			tp.Keep(func(_ int, f *recording.Fact) bool { return f.Connection == nil || f.Connection.Proxy != "proxy-00007" })
+		"a proxy never comes": {func(tp *enginetest.Recording) {
+			tp.Keep(func(_ int, f *recording.Record) bool {
+				return f.Connection == nil || f.Connection.Proxy != "proxy-00007"
+			})
 		}, "connected"},
 	} {
-		enginetest.AlterBreaks(t, name, real, c.alter, c.claim)
+		enginetest.AssertTamperingBreaks(t, name, real, c.alter, c.claim)
 	}
 }

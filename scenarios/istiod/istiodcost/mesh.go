@@ -36,13 +36,13 @@ func (p *Params) namespaceOf(service int) string {
 
 // writeMesh creates the namespaces, Services, EndpointSlices and optional Sidecar before istiod
 // starts.
-func (p *Params) writeMesh(ctx context.Context, st *driver.Stage) error {
+func (p *Params) writeMesh(ctx context.Context, st *driver.Driver) error {
 	for i := range p.Namespaces {
 		if err := st.Client.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: p.namespaceOf(i)}}); err != nil {
 			return err
 		}
 	}
-	if p.Scope == Namespace {
+	if p.Scope == ScopeNamespace {
 		if err := st.Client.Create(ctx, ownNamespaceOnly()); err != nil {
 			return err
 		}
@@ -112,7 +112,7 @@ func ownNamespaceOnly() *unstructured.Unstructured {
 // and routes to every sidecar. None of those generators skips EnvoyFilter changes or knows what a
 // filter in the root namespace affects (pilot/pkg/xds/cds.go:34, eds.go:103, lds.go:35 and
 // rds.go:32, istio 1.31). It matches only gateways, so the sidecars' configuration stays the same.
-func pushOfAll() *unstructured.Unstructured {
+func fullPushFilter() *unstructured.Unstructured {
 	return istioObject("v1alpha3", "EnvoyFilter", rootNamespace, map[string]any{
 		"configPatches": []any{map[string]any{
 			"applyTo": "CLUSTER", "match": map[string]any{"context": "GATEWAY"},

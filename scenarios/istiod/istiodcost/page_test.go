@@ -100,7 +100,7 @@ const (
 	endMeasured   = "<!-- /measured -->\n"
 )
 
-func TestThePageHasTheMeasuredNumbers(t *testing.T) {
+func TestReadmeMatchesBaselines(t *testing.T) {
 	t.Parallel()
 	raw, err := os.ReadFile("README.md")
 	if err != nil {
@@ -117,7 +117,7 @@ func TestThePageHasTheMeasuredNumbers(t *testing.T) {
 func page(t *testing.T) string {
 	t.Helper()
 	fitted, others := baselines(t)
-	laws, err := lawsOf(measurementsOf(fitted))
+	laws, err := fitLaws(measurementsOf(fitted))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -138,8 +138,8 @@ func row(b *bytes.Buffer, cells ...string) { fmt.Fprintf(b, "| %s |\n", strings.
 
 // against formats the reported formula's estimate for a load and its ratio to the measurement.
 func against(m memmodel.Measurement, measured float64) string {
-	says := memmodel.Reported().At(m.Load)
-	return fmt.Sprintf("%s (x %.2f)", memmodel.Bytes(says), says/measured)
+	says := memmodel.ReportedHypothesis().At(m.Load)
+	return fmt.Sprintf("%s (x %.2f)", memmodel.FormatBytes(says), says/measured)
 }
 
 func gridTable(b *bytes.Buffer, all []baseline) {
@@ -147,8 +147,8 @@ func gridTable(b *bytes.Buffer, all []baseline) {
 	table(b, "endpoints", "connections", "no connections", "slow ramp", "full push", "burst", "live heap: none", "after the ramp", "after the burst", "240 MB + 400 B x N x E")
 	for _, x := range all {
 		m := x.Measurement
-		row(b, fmt.Sprint(m.Endpoints), fmt.Sprint(m.Connections), memmodel.Bytes(m.Idle), memmodel.Bytes(m.Ramp), memmodel.Bytes(m.Push), memmodel.Bytes(m.Burst),
-			memmodel.Bytes(m.LiveIdle), memmodel.Bytes(m.LiveRamp), memmodel.Bytes(m.LiveBurst), against(m, m.Burst))
+		row(b, fmt.Sprint(m.Endpoints), fmt.Sprint(m.Connections), memmodel.FormatBytes(m.Idle), memmodel.FormatBytes(m.Ramp), memmodel.FormatBytes(m.Push), memmodel.FormatBytes(m.Burst),
+			memmodel.FormatBytes(m.LiveIdle), memmodel.FormatBytes(m.LiveRamp), memmodel.FormatBytes(m.LiveBurst), against(m, m.Burst))
 	}
 }
 
@@ -158,11 +158,11 @@ func cpuTable(b *bytes.Buffer, all []baseline) {
 	for _, x := range all {
 		m, n := x.Measurement, float64(x.Connections)
 		ms := func(s float64) string { return fmt.Sprintf("%.1f ms", 1000*s/n) }
-		row(b, fmt.Sprint(m.Endpoints), fmt.Sprint(m.Connections), memmodel.Bytes(m.Sent), ms(m.CPURamp), ms(m.CPUPush), ms(m.CPUBurst))
+		row(b, fmt.Sprint(m.Endpoints), fmt.Sprint(m.Connections), memmodel.FormatBytes(m.Sent), ms(m.CPURamp), ms(m.CPUPush), ms(m.CPUBurst))
 	}
 }
 
-func lawsTable(b *bytes.Buffer, laws laws) {
+func lawsTable(b *bytes.Buffer, laws memoryLaws) {
 	b.WriteString("\nThe laws, with their intervals at 95 %.\n")
 	names := memmodel.TermNames()
 	table(b, append(append([]string{"law"}, names[:]...), "exponent", "scatter")...)
@@ -179,7 +179,7 @@ func verdicts(t *testing.T, b *bytes.Buffer, all []memmodel.Measurement) {
 	b.WriteString("\nThe hypothesis 240 MB + 400 B x connections x endpoints, against each law at 95 %.\n")
 	table(b, "law", "verdict", "what the law does not have")
 	for _, q := range memmodel.Quantities() {
-		v, err := memmodel.Reported().Against(memmodel.ObservationsOf(q, all), confidence)
+		v, err := memmodel.ReportedHypothesis().Evaluate(memmodel.ObservationsOf(q, all), confidence)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -187,17 +187,17 @@ func verdicts(t *testing.T, b *bytes.Buffer, all []memmodel.Measurement) {
 		if v.Accepted {
 			word = "not rejected"
 		}
-		row(b, string(q), word, strings.Join(v.Against, "; "))
+		row(b, string(q), word, strings.Join(v.Mismatches, "; "))
 	}
 }
 
-func othersTable(b *bytes.Buffer, all []baseline, laws laws) {
+func othersTable(b *bytes.Buffer, all []baseline, laws memoryLaws) {
 	b.WriteString("\nCells that the laws were not fitted to: measured, and what one run in 1,000 is outside of.\n")
 	table(b, "cell", "endpoints, visible", "connections", "live heap", "slow ramp", "full push", "burst", "CPU of a burst")
 	for _, x := range all {
 		m := x.Measurement
 		cell := func(q memmodel.Quantity, v float64) string {
-			return fmt.Sprintf("%s (%s)", memmodel.Bytes(v), span(laws[q].Predict(m.Load, 0.999)))
+			return fmt.Sprintf("%s (%s)", memmodel.FormatBytes(v), span(laws[q].Predict(m.Load, 0.999)))
 		}
 		row(b, x.header.Cell, fmt.Sprintf("%d, %d", m.Endpoints, m.Visible), fmt.Sprint(m.Connections), cell(memmodel.Live, m.LiveBurst),
 			cell(memmodel.Ramp, m.Ramp), cell(memmodel.Push, m.Push), cell(memmodel.Burst, m.Burst), fmt.Sprintf("%.1f s", m.CPUBurst))

@@ -16,7 +16,7 @@ type phase struct {
 	// heap is the label of the phase's live heap sample, or "" if it has none.
 	heap string
 	// complete is false if the recording is missing data for the phase.
-	known bool
+	complete bool
 	// clusters is the number of CDS responses that the replica had sent by the end.
 	clusters float64
 	// sent is the configuration sent during the phase, in bytes. cpu is the CPU time used, in
@@ -35,7 +35,7 @@ func phases() []phase {
 		{name: "no connections", replica: first, window: in(StepIdle), heap: heapIdle},
 		{name: "slow ramp", replica: first, window: in(StepRamp), heap: heapRamp},
 		{name: "full push", replica: first, window: in(StepPush)},
-		{name: "burst", replica: second, window: in(StepBurst), heap: heapBack},
+		{name: "burst", replica: second, window: in(StepBurst), heap: heapBurst},
 	}
 }
 
@@ -61,16 +61,16 @@ func (p *phase) read(set *series.Set) {
 	if !ok {
 		return
 	}
-	p.known, p.end = true, in.To
+	p.complete, p.end = true, in.To
 	need := func(name string, t time.Duration) float64 {
-		v, ok := at(set, name, t)
-		p.known = p.known && ok
+		v, ok := valueAt(set, name, t)
+		p.complete = p.complete && ok
 		return v
 	}
 	// since returns a counter's increase during the phase. A missing counter counts as 0.
 	since := func(name string) float64 {
-		before, _ := at(set, name, in.From)
-		after, _ := at(set, name, in.To)
+		before, _ := valueAt(set, name, in.From)
+		after, _ := valueAt(set, name, in.To)
 		return after - before
 	}
 	p.resident, p.peak = mega*need(residentName(p.replica), in.To), mega*need(peakName(p.replica), in.To)
@@ -87,7 +87,7 @@ func (p *phase) read(set *series.Set) {
 	}
 }
 
-func at(set *series.Set, name string, t time.Duration) (float64, bool) {
+func valueAt(set *series.Set, name string, t time.Duration) (float64, bool) {
 	s, err := set.Get(name)
 	if err != nil {
 		return 0, false
@@ -101,7 +101,7 @@ func at(set *series.Set, name string, t time.Duration) (float64, bool) {
 func Measure(run string, load memmodel.Load, set *series.Set) (_ memmodel.Measurement, ok bool) {
 	all := measure(set)
 	for _, p := range all {
-		if !p.known {
+		if !p.complete {
 			return memmodel.Measurement{}, false
 		}
 	}
@@ -114,22 +114,22 @@ func Measure(run string, load memmodel.Load, set *series.Set) (_ memmodel.Measur
 
 // pushCountCheck checks that each proxy got one CDS response on connecting, one for the full push,
 // and one from the second istiod. Its finding includes each phase's resource use.
-type answers struct{ proxies int }
+type pushCountCheck struct{ proxies int }
 
 // want returns the expected number of CDS responses from the replica at the end of each phase.
-func (a answers) want() [4]float64 {
+func (a pushCountCheck) want() [4]float64 {
 	n := float64(a.proxies)
 	return [4]float64{ramp: n, push: 2 * n, burst: n}
 }
 
-func (a answers) Predicted() string {
+func (a pushCountCheck) Predicted() string {
 	w := a.want()
 	return fmt.Sprintf("%.0f, then %.0f; %.0f of the second", w[ramp], w[push], w[burst])
 }
 
-func (a answers) Series() []string { return []string{clustersName(first), clustersName(second)} }
+func (a pushCountCheck) Series() []string { return []string{clustersName(first), clustersName(second)} }
 
-func (a answers) Eval(set *series.Set) (judge.Finding, error) {
+func (a pushCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 	for _, name := range a.Series() {
 		if _, err := set.Get(name); err != nil {
 			return judge.Finding{}, err
@@ -138,7 +138,7 @@ func (a answers) Eval(set *series.Set) (judge.Finding, error) {
 	all := measure(set)
 	f := judge.Finding{Status: judge.Held, Detail: a.table(all)}
 	for _, p := range all {
-		if !p.known {
+		if !p.complete {
 			return judge.Finding{Status: judge.Inconclusive, Observed: "-", Detail: f.Detail, Why: fmt.Sprintf("the recording does not have all of the phase %q", p.name)}, nil
 		}
 	}
@@ -154,21 +154,21 @@ func (a answers) Eval(set *series.Set) (judge.Finding, error) {
 }
 
 // table returns the resource use of each phase.
-func (a answers) table(all []phase) *judge.Table {
+func (a pushCountCheck) table(all []phase) *judge.Table {
 	t := &judge.Table{
 		Title: "what each phase took",
 		Head:  []string{"phase", "istiod", "answers with clusters", "sent per proxy", "CPU", "CPU per proxy", "resident", "peak so far", "live heap"},
 	}
 	for i, p := range all {
 		row := []string{p.name, p.replica, "-", "-", "-", "-", "-", "-", "-"}
-		if p.known {
-			row = []string{p.name, p.replica, fmt.Sprintf("%.0f", p.clusters), memmodel.Bytes(p.sent / float64(a.proxies)), fmt.Sprintf("%.2f s", p.cpu),
-				fmt.Sprintf("%.1f ms", 1000*p.cpu/float64(a.proxies)), memmodel.Bytes(p.resident), memmodel.Bytes(p.peak), "-"}
+		if p.complete {
+			row = []string{p.name, p.replica, fmt.Sprintf("%.0f", p.clusters), memmodel.FormatBytes(p.sent / float64(a.proxies)), fmt.Sprintf("%.2f s", p.cpu),
+				fmt.Sprintf("%.1f ms", 1000*p.cpu/float64(a.proxies)), memmodel.FormatBytes(p.resident), memmodel.FormatBytes(p.peak), "-"}
 			if i == idle {
 				row[2], row[3], row[5] = "-", "-", "-"
 			}
 			if p.heap != "" {
-				row[8] = memmodel.Bytes(p.live)
+				row[8] = memmodel.FormatBytes(p.live)
 			}
 		}
 		t.Rows = append(t.Rows, row)

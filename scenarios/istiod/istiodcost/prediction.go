@@ -12,14 +12,14 @@ import (
 )
 
 // ModelName is the name of the model in reports.
-const Model = "memory laws"
+const ModelName = "memory laws"
 
 // MemoryGuard is the ID of the guard on any replica's resident memory, in MB.
 const MemoryGuard = "memory"
 
 // defaultMemoryLimit is the chart's memory request for istiod, 2048Mi
 // (manifests/charts/istio-control/istio-discovery/values.yaml, 1.31). The chart sets no limit.
-const usualMemory = 2048 << 20 / mega
+const defaultMemoryLimit = 2048 << 20 / mega
 
 // Guards returns the description of each guard by ID.
 func (Scenario) Guards() map[string]string {
@@ -28,36 +28,36 @@ func (Scenario) Guards() map[string]string {
 
 // Source references for the claims.
 const (
-	basisLaw    = "fitted law: istiod 1.31, least squares of relative errors over the committed recordings of istiod-cost, with the interval for one more measurement"
-	basisAnswer = "pilot/pkg/xds/delta.go:310 (1.31): a proxy that connects is sent what it asks for at once"
-	basisPush   = "pilot/pkg/xds/ads.go:590 (1.31): a change of configuration is pushed to every connection that it may concern, once"
-	basisHeap   = "pilot/pkg/xds/delta.go:247 (1.31): of what was sent to a connection, its names stay"
+	basisLaw         = "fitted law: istiod 1.31, least squares of relative errors over the committed recordings of istiod-cost, with the interval for one more measurement"
+	basisInitialPush = "pilot/pkg/xds/delta.go:310 (1.31): a proxy that connects is sent what it asks for at once"
+	basisPush        = "pilot/pkg/xds/ads.go:590 (1.31): a change of configuration is pushed to every connection that it may concern, once"
+	basisHeap        = "pilot/pkg/xds/delta.go:247 (1.31): of what was sent to a connection, its names stay"
 )
 
 // Predict returns the expected counts, which follow from the script, and the expected memory use,
 // which comes from the fitted laws.
 func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	laws, err := committed()
-	if err != nil && !errors.Is(err, memmodel.ErrTooFew) {
+	laws, err := committedLaws()
+	if err != nil && !errors.Is(err, memmodel.ErrTooFewMeasurements) {
 		return judge.Prediction{}, err
 	}
-	return in.Params.(*Params).key(in.Guards, laws), nil
+	return in.Params.(*Params).predict(in.Guards, laws), nil
 }
 
 // memoryLaws holds the fitted formula for each memory quantity. It is nil if there are too few
 // measurements.
-type laws map[memmodel.Quantity]memmodel.Law
+type memoryLaws map[memmodel.Quantity]memmodel.Regression
 
 // predict builds the prediction. It includes memory claims only if laws is not nil.
-func (p *Params) key(limits map[string]float64, laws laws) judge.Prediction {
+func (p *Params) predict(limits map[string]float64, laws memoryLaws) judge.Prediction {
 	out := judge.Prediction{
-		Model: Model, Definitions: definitions(), Chart: chart(),
+		Model: ModelName, Definitions: definitions(), Chart: chart(),
 		Claims: []judge.Claim{
 			p.connected("connected", "every proxy that comes one by one is connected", StepRampHeap),
 			{ID: "services", Sentence: "istiod knows the services of the mesh, and next to none beside", Basis: []string{basisPush},
-				Check: judge.Bound{Of: servicesName, Extreme: judge.Greatest, Low: float64(p.services()), High: float64(p.services() + clusterServices), Window: series.Window{From: StepIdle, To: StepPush}}},
-			{ID: "answers", Sentence: "a proxy is sent its clusters when it connects, and once by a change that concerns all", Basis: []string{basisAnswer, basisPush}, Check: answers{p.Connections}},
-			p.connected("connected-again", "and every one is connected again after the first istiod was lost", StepBackHeap),
+				Check: judge.Bound{Of: servicesName, Extreme: judge.Highest, Low: float64(p.services()), High: float64(p.services() + clusterServices), Window: series.Window{From: StepIdle, To: StepPush}}},
+			{ID: "answers", Sentence: "a proxy is sent its clusters when it connects, and once by a change that concerns all", Basis: []string{basisInitialPush, basisPush}, Check: pushCountCheck{p.Connections}},
+			p.connected("connected-again", "and every one is connected again after the first istiod was lost", StepBurstHeap),
 		},
 	}
 	out.Guards = []judge.Guard{p.guard(limits, laws)}
@@ -76,23 +76,23 @@ const clusterServices = 3
 
 func (p *Params) connected(id, sentence, step string) judge.Claim {
 	n := float64(p.Connections)
-	return judge.Claim{ID: id, Sentence: sentence, Basis: []string{basisAnswer},
-		Check: judge.Bound{Of: series.ConnectedName, Extreme: judge.Least, Low: n, High: n, Unit: "proxies", Window: series.Window{From: step, To: step}}}
+	return judge.Claim{ID: id, Sentence: sentence, Basis: []string{basisInitialPush},
+		Check: judge.Bound{Of: series.ConnectedName, Extreme: judge.Lowest, Low: n, High: n, Unit: "proxies", Window: series.Window{From: step, To: step}}}
 }
 
 // committedLaws fits the laws to the measurements committed to the repository.
-func committed() (laws, error) {
+func committedLaws() (memoryLaws, error) {
 	all, err := memmodel.Measurements()
 	if err != nil {
 		return nil, err
 	}
-	return lawsOf(all)
+	return fitLaws(all)
 }
 
-func lawsOf(all []memmodel.Measurement) (laws, error) {
-	out := laws{}
+func fitLaws(all []memmodel.Measurement) (memoryLaws, error) {
+	out := memoryLaws{}
 	for _, q := range memmodel.Quantities() {
-		l, err := memmodel.FitOf(q, all)
+		l, err := memmodel.FitQuantity(q, all)
 		if err != nil {
 			return nil, err
 		}
@@ -103,21 +103,21 @@ func lawsOf(all []memmodel.Measurement) (laws, error) {
 
 // memoryClaims compares measured memory with the laws' prediction intervals. With a request or
 // memory limit on istiod, peaks have only an upper bound.
-func (p *Params) memoryClaims(laws laws) []judge.Claim {
+func (p *Params) memoryClaims(laws memoryLaws) []judge.Claim {
 	claim := func(id, sentence string, q memmodel.Quantity, of, step string, basis ...string) judge.Claim {
 		in := laws[q].Predict(p.load(), judge.DefaultLevel)
 		low, high := math.Floor(in.Low/mega), math.Ceil(in.High/mega)
-		if q != memmodel.Live && !p.unhindered() {
+		if q != memmodel.Live && !p.isUnconstrained() {
 			low = math.Inf(-1)
 		}
 		return judge.Claim{ID: id, Sentence: sentence, Basis: append(basis, basisLaw),
-			Check: judge.Bound{Of: of, Extreme: judge.Greatest, Low: low, High: high, Unit: "MB", Window: series.Window{From: step, To: step}}}
+			Check: judge.Bound{Of: of, Extreme: judge.Highest, Low: low, High: high, Unit: "MB", Window: series.Window{From: step, To: step}}}
 	}
 	ramp := claim("ramp", "proxies that come one by one take little memory beside it", memmodel.Ramp, peakName(first), StepRamp)
-	ramp.Check = oneByOne{ramp.Check.(judge.Bound)}
+	ramp.Check = rampCheck{ramp.Check.(judge.Bound)}
 	return []judge.Claim{
 		claim("live-heap", "what the heap holds follows from connections and endpoints", memmodel.Live, liveName(heapRamp), StepRampHeap, basisHeap),
-		claim("live-heap-again", "and is the same whether they came one by one or at once", memmodel.Live, liveName(heapBack), StepBackHeap, basisHeap),
+		claim("live-heap-again", "and is the same whether they came one by one or at once", memmodel.Live, liveName(heapBurst), StepBurstHeap, basisHeap),
 		ramp,
 		claim("push", "a push to all at once takes more, for as long as what it sends is not garbage that was collected", memmodel.Push, peakName(first), StepPush),
 		claim("burst", "and so does the connecting of all at once", memmodel.Burst, peakName(second), StepBurst),
@@ -126,22 +126,22 @@ func (p *Params) memoryClaims(laws laws) []judge.Claim {
 
 // rampCheck is a bound that is not enforced when a slow machine makes the proxies connect in
 // bursts.
-type oneByOne struct{ judge.Bound }
+type rampCheck struct{ judge.Bound }
 
-func (c oneByOne) Eval(set *series.Set) (judge.Finding, error) {
+func (c rampCheck) Eval(set *series.Set) (judge.Finding, error) {
 	f, err := c.Bound.Eval(set)
 	in, _ := set.Resolve(c.Window)
-	return judge.Excused(f, set, in), err
+	return judge.ExcuseSlowHost(f, set, in), err
 }
 
-func (p *Params) guard(limits map[string]float64, laws laws) judge.Guard {
-	usual := usualMemory
+func (p *Params) guard(limits map[string]float64, laws memoryLaws) judge.Guard {
+	usual := defaultMemoryLimit
 	if p.Limit > 0 {
 		usual = float64(p.Limit) * (1 << 20) / mega
 	}
 	g := judge.Guard{
-		ID: MemoryGuard, Sentence: Scenario{}.Guards()[MemoryGuard], Series: heldName, Limit: judge.LimitOf(limits, MemoryGuard, usual),
-		Window: series.Window{From: StepStart, To: StepBackHeap},
+		ID: MemoryGuard, Sentence: Scenario{}.Guards()[MemoryGuard], Series: memoryName, Limit: judge.LimitOf(limits, MemoryGuard, usual),
+		Window: series.Window{From: StepStart, To: StepBurstHeap},
 	}
 	if laws != nil {
 		worst := 0.0
@@ -155,7 +155,7 @@ func (p *Params) guard(limits map[string]float64, laws laws) judge.Guard {
 
 func (p *Params) notes() []string {
 	out := []string{"The laws of memory are of " + memmodel.Source + ". Of another istiod, machine or mesh they are an extrapolation."}
-	if !p.unhindered() {
+	if !p.isUnconstrained() {
 		out = append(out, "They are of istiods that admit all proxies at once and have no memory limit: of this one they say the most that it takes.")
 	}
 	return out
@@ -165,7 +165,7 @@ func (p *Params) notes() []string {
 const confidence = 0.95
 
 // tables returns the predicted memory for these parameters, and the laws' coefficients.
-func (p *Params) tables(laws laws) []judge.Table {
+func (p *Params) tables(laws memoryLaws) []judge.Table {
 	names := memmodel.TermNames()
 	terms := judge.Table{Title: "the laws, with intervals at 95 %", Head: append([]string{"law"}, append(names[:], "exponent", "scatter")...)}
 	load := p.load()
@@ -180,19 +180,19 @@ func (p *Params) tables(laws laws) []judge.Table {
 		}
 		terms.Rows = append(terms.Rows, append(row, fmt.Sprint(l.Exponent), fmt.Sprintf("%.0f %%", 100*l.Scatter)))
 		often, rarely := l.Predict(load, confidence), l.Predict(load, judge.DefaultLevel)
-		here.Rows = append(here.Rows, []string{string(q), memmodel.Bytes(often.Value), span(often), span(rarely)})
+		here.Rows = append(here.Rows, []string{string(q), memmodel.FormatBytes(often.Value), span(often), span(rarely)})
 	}
-	reported := memmodel.Bytes(memmodel.Reported().At(load))
+	reported := memmodel.FormatBytes(memmodel.ReportedHypothesis().At(load))
 	here.Rows = append(here.Rows, []string{"240 MB + 400 B x connections x endpoints", reported, "-", "-"})
 	return []judge.Table{here, terms}
 }
 
 func interval(i memmodel.Interval) string {
-	return fmt.Sprintf("%s (%s)", memmodel.Bytes(i.Value), span(i))
+	return fmt.Sprintf("%s (%s)", memmodel.FormatBytes(i.Value), span(i))
 }
 
 func span(i memmodel.Interval) string {
-	return memmodel.Bytes(i.Low) + " to " + memmodel.Bytes(i.High)
+	return memmodel.FormatBytes(i.Low) + " to " + memmodel.FormatBytes(i.High)
 }
 
 func chart() judge.Chart {
@@ -200,7 +200,7 @@ func chart() judge.Chart {
 		return []judge.Line{{Series: name(first), Label: first}, {Series: name(second), Label: second}}
 	}
 	return judge.Chart{
-		Window: series.Window{From: StepStart, To: StepBackHeap},
+		Window: series.Window{From: StepStart, To: StepBurstHeap},
 		Panels: []judge.Panel{
 			{Title: "Memory that is resident", Unit: "MB", Lines: lines(residentName)},
 			{Title: "Proxies that are connected", Unit: "proxies", Lines: []judge.Line{{Series: series.ConnectedName, Label: "connected"}}},

@@ -17,40 +17,40 @@ import (
 const proxies = 50
 
 // fakeRun builds a synthetic recording in which each step takes ten seconds.
-type run struct {
-	facts []recording.Fact
+type fakeRun struct {
+	facts []recording.Record
 	now   time.Duration
 }
 
-func (r *run) sample(of, replica string, value float64, labels ...string) {
+func (r *fakeRun) sample(of, replica string, value float64, labels ...string) {
 	s := recording.Sample{Series: of, Value: value, Labels: map[string]string{"replica": replica}}
 	for i := 0; i < len(labels); i += 2 {
 		s.Labels[labels[i]] = labels[i+1]
 	}
-	r.facts = append(r.facts, recording.Fact{T: int64(r.now), Sample: &s})
+	r.facts = append(r.facts, recording.Record{T: int64(r.now), Sample: &s})
 }
 
 // step records a step and calls in at its midpoint.
-func (r *run) step(name string, in func()) {
-	r.facts = append(r.facts, recording.Fact{T: int64(r.now), Step: &recording.Step{Name: name, Phase: "begin"}})
+func (r *fakeRun) step(name string, in func()) {
+	r.facts = append(r.facts, recording.Record{T: int64(r.now), Step: &recording.StepEvent{Name: name, Phase: "begin"}})
 	r.now += 5 * time.Second
 	in()
 	r.now += 5 * time.Second
-	r.facts = append(r.facts, recording.Fact{T: int64(r.now), Step: &recording.Step{Name: name, Phase: "end"}})
+	r.facts = append(r.facts, recording.Record{T: int64(r.now), Step: &recording.StepEvent{Name: name, Phase: "end"}})
 }
 
 // memory records a replica's resident and peak memory, given in MB.
-func (r *run) memory(replica string, resident, peak float64) {
+func (r *fakeRun) memory(replica string, resident, peak float64) {
 	r.sample(recording.ResidentMemory, replica, resident*mega)
 	r.sample(recording.PeakMemory, replica, peak*mega)
 }
 
-func (r *run) heap(replica, at string, mb float64) {
+func (r *fakeRun) heap(replica, at string, mb float64) {
 	r.sample(recording.LiveHeap, replica, mb*mega, "at", at)
 }
 
 // spent records a replica's cumulative CPU time, CDS responses and bytes sent.
-func (r *run) spent(replica string, cpu, answers float64) {
+func (r *fakeRun) spent(replica string, cpu, answers float64) {
 	r.sample("process_cpu_seconds_total", replica, cpu)
 	r.sample("pilot_xds_pushes", replica, answers, "type", "cds")
 	r.sample("pilot_xds_pushes", replica, 3*answers, "type", "eds")
@@ -59,8 +59,8 @@ func (r *run) spent(replica string, cpu, answers float64) {
 	}
 }
 
-func (r *run) fleet(do func(f *recordingtest.Fleet)) {
-	f := recordingtest.NewFleet()
+func (r *fakeRun) fleet(do func(f *recordingtest.ConnectionEvents)) {
+	f := recordingtest.NewConnectionEvents()
 	do(f)
 	r.facts = append(r.facts, f.Facts...)
 }
@@ -74,14 +74,14 @@ func names() []string {
 }
 
 // typical returns a run that matches syntheticLaws.
-func typical() *run {
-	r := &run{}
+func typical() *fakeRun {
+	r := &fakeRun{}
 	r.step(StepMesh, func() {})
 	r.step(StepStart, func() { r.memory(first, 110, 115); r.sample("process_cpu_seconds_total", first, 0.5) })
 	r.step(StepIdle, func() { r.memory(first, 116, 120); r.sample("pilot_services", first, 201) })
 	r.step(StepIdleHeap, func() { r.heap(first, heapIdle, 17) })
 	r.step(StepRamp, func() {
-		r.fleet(func(f *recordingtest.Fleet) {
+		r.fleet(func(f *recordingtest.ConnectionEvents) {
 			f.Begin(r.now, names()...).Connect(r.now+time.Millisecond, first, names()...)
 		})
 		r.memory(first, 130, 133)
@@ -91,7 +91,7 @@ func typical() *run {
 	r.step(StepPush, func() { r.memory(first, 160, 165); r.spent(first, 2.0, 2*proxies) })
 	r.step(StepSecond, func() { r.memory(second, 116, 120); r.sample("process_cpu_seconds_total", second, 0.5) })
 	r.step(StepBurst, func() {
-		r.fleet(func(f *recordingtest.Fleet) {
+		r.fleet(func(f *recordingtest.ConnectionEvents) {
 			f.Connect(r.now-time.Hour, first, names()...) // tells the builder which connections are open
 			f.Facts = nil
 			f.Close(r.now, "Unavailable", names()...).Connect(r.now+time.Millisecond, second, names()...)
@@ -99,12 +99,12 @@ func typical() *run {
 		r.memory(second, 150, 165)
 		r.spent(second, 1.5, proxies)
 	})
-	r.step(StepBackHeap, func() { r.heap(second, heapBack, 22) })
+	r.step(StepBurstHeap, func() { r.heap(second, heapBurst, 22) })
 	return r
 }
 
 // syntheticLaws returns laws fitted to synthetic measurements that match the typical run.
-func made(t *testing.T) laws {
+func syntheticLaws(t *testing.T) memoryLaws {
 	t.Helper()
 	at := func(base, endpoint, connection, pair float64) func(l memmodel.Load) float64 {
 		return func(l memmodel.Load) float64 {
@@ -124,7 +124,7 @@ func made(t *testing.T) laws {
 			})
 		}
 	}
-	out, err := lawsOf(all)
+	out, err := fitLaws(all)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,13 +132,13 @@ func made(t *testing.T) laws {
 }
 
 // verdict judges a run of 50 proxies and 2,000 endpoints.
-func (r *run) verdict(t *testing.T, laws laws, change func(*Params)) judge.Verdict {
+func (r *fakeRun) verdict(t *testing.T, laws memoryLaws, change func(*Params)) judge.Verdict {
 	t.Helper()
 	p := params(func(p *Params) { p.Connections = proxies })
 	if change != nil {
 		change(p)
 	}
-	key := p.key(nil, laws)
+	key := p.predict(nil, laws)
 	v, err := judge.Judge(recording.Header{}, key, r.read(t), judge.Gate{Claims: "fail", Guards: "report"})
 	if err != nil {
 		t.Fatal(err)
@@ -146,18 +146,18 @@ func (r *run) verdict(t *testing.T, laws laws, change func(*Params)) judge.Verdi
 	return v
 }
 
-func (r *run) read(t *testing.T) *series.Set {
+func (r *fakeRun) read(t *testing.T) *series.Set {
 	t.Helper()
-	set, err := series.Read(recordingtest.Of(t, r.now, r.facts...), definitions())
+	set, err := series.Read(recordingtest.NewReader(t, r.now, r.facts...), definitions())
 	if err != nil {
 		t.Fatal(err)
 	}
 	return set
 }
 
-func TestARunAsTheLawsHaveItPasses(t *testing.T) {
+func TestTypicalRunPasses(t *testing.T) {
 	t.Parallel()
-	v := typical().verdict(t, made(t), nil)
+	v := typical().verdict(t, syntheticLaws(t), nil)
 	if v.Outcome != judge.Pass || len(v.Claims) != 9 || len(v.Guards) != 1 || v.Guards[0].Status != judge.Held {
 		t.Errorf("%s: %q", v.Outcome, v.Reasons)
 	}
@@ -167,7 +167,7 @@ func TestARunAsTheLawsHaveItPasses(t *testing.T) {
 }
 
 // replaced maps the values of one replica's samples of a metric.
-func (r *run) replaced(of, replica string, by func(v float64) float64) *run {
+func (r *fakeRun) replaced(of, replica string, by func(v float64) float64) *fakeRun {
 	for i, f := range r.facts {
 		if s := f.Sample; s != nil && s.Series == of && s.Labels["replica"] == replica {
 			s := *s
@@ -178,16 +178,16 @@ func (r *run) replaced(of, replica string, by func(v float64) float64) *run {
 	return r
 }
 
-func (r *run) without(gone func(f recording.Fact) bool) *run {
+func (r *fakeRun) without(gone func(f recording.Record) bool) *fakeRun {
 	r.facts = slices.DeleteFunc(r.facts, gone)
 	return r
 }
 
-func TestWhatTheLawsDoNotHaveBreaksItsClaim(t *testing.T) {
+func TestDeviationsBreakTheirClaims(t *testing.T) {
 	t.Parallel()
 	twice := func(v float64) float64 { return 2 * v }
 	for name, c := range map[string]struct {
-		run    *run
+		run    *fakeRun
 		change func(*Params)
 		claims []string
 	}{
@@ -201,17 +201,17 @@ func TestWhatTheLawsDoNotHaveBreaksItsClaim(t *testing.T) {
 		"one proxy is pushed to twice":       {typical().replaced("pilot_xds_pushes", first, func(v float64) float64 { return v + 1 }), nil, []string{"answers"}},
 		"one proxy gets nothing of a second": {typical().replaced("pilot_xds_pushes", second, func(v float64) float64 { return v - 1 }), nil, []string{"answers"}},
 		"istiod does not know the mesh":      {typical().replaced("pilot_services", first, func(float64) float64 { return 1 }), nil, []string{"services"}},
-		"one proxy is not back": {typical().without(func(f recording.Fact) bool {
+		"one proxy is not back": {typical().without(func(f recording.Record) bool {
 			return f.Connection != nil && f.Connection.Event == recording.Connected && f.Connection.Replica == second && f.Connection.Proxy == "proxy-7"
 		}), nil, []string{"connected-again"}},
-		"one proxy never connects": {typical().without(func(f recording.Fact) bool {
-			return f.Connection != nil && f.Connection.Event != recording.Begun && f.Connection.Proxy == "proxy-7"
+		"one proxy never connects": {typical().without(func(f recording.Record) bool {
+			return f.Connection != nil && f.Connection.Event != recording.ProxyStarted && f.Connection.Proxy == "proxy-7"
 		}), nil, []string{"connected", "connected-again"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var broken []string
-			for _, claim := range c.run.verdict(t, made(t), c.change).Claims {
+			for _, claim := range c.run.verdict(t, syntheticLaws(t), c.change).Claims {
 				if claim.Status == judge.Broken {
 					broken = append(broken, claim.ID)
 				}
@@ -225,23 +225,23 @@ func TestWhatTheLawsDoNotHaveBreaksItsClaim(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotRecordedIsInconclusive(t *testing.T) {
+func TestMissingDataIsInconclusive(t *testing.T) {
 	t.Parallel()
-	lacks := func(of string) func(f recording.Fact) bool {
-		return func(f recording.Fact) bool { return f.Sample != nil && f.Sample.Series == of }
+	lacks := func(of string) func(f recording.Record) bool {
+		return func(f recording.Record) bool { return f.Sample != nil && f.Sample.Series == of }
 	}
-	for name, r := range map[string]*run{
+	for name, r := range map[string]*fakeRun{
 		"no memory":     typical().without(lacks(recording.PeakMemory)),
 		"no heap":       typical().without(lacks(recording.LiveHeap)),
 		"no answers":    typical().without(lacks("pilot_xds_pushes")),
 		"no CPU":        typical().without(lacks("process_cpu_seconds_total")),
 		"no services":   typical().without(lacks("pilot_services")),
-		"a cut script":  typical().without(func(f recording.Fact) bool { return f.Step != nil && f.Step.Name == StepBackHeap }),
-		"no last phase": typical().without(func(f recording.Fact) bool { return f.Step != nil && f.Step.Name == StepBurst }),
+		"a cut script":  typical().without(func(f recording.Record) bool { return f.Step != nil && f.Step.Name == StepBurstHeap }),
+		"no last phase": typical().without(func(f recording.Record) bool { return f.Step != nil && f.Step.Name == StepBurst }),
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			v := r.verdict(t, made(t), nil)
+			v := r.verdict(t, syntheticLaws(t), nil)
 			if v.Outcome != judge.Undecided {
 				t.Errorf("%s: %q", v.Outcome, v.Reasons)
 			}
@@ -252,7 +252,7 @@ func TestWhatIsNotRecordedIsInconclusive(t *testing.T) {
 	}
 }
 
-func TestAMeasurementIsWhatThePhasesTook(t *testing.T) {
+func TestMeasure(t *testing.T) {
 	t.Parallel()
 	load := memmodel.Load{Connections: proxies, Endpoints: 2000, Visible: 2000}
 	got, ok := Measure("run", load, typical().read(t))
@@ -265,7 +265,7 @@ func TestAMeasurementIsWhatThePhasesTook(t *testing.T) {
 	}
 }
 
-func TestTheAccountTellsWhatAPhaseTookPerProxy(t *testing.T) {
+func TestPhaseTableShowsCostPerProxy(t *testing.T) {
 	t.Parallel()
 	for _, c := range typical().verdict(t, nil, nil).Claims {
 		if c.ID != "answers" {

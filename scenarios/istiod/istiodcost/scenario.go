@@ -17,9 +17,9 @@ import (
 // Values of Params.Scope, which selects the Services that proxies receive.
 const (
 	// ScopeAll sends every Service in the mesh, as without a Sidecar resource.
-	All = "all"
+	ScopeAll = "all"
 	// ScopeNamespace uses a Sidecar resource to send only the Services of the proxies' namespace.
-	Namespace = "namespace"
+	ScopeNamespace = "namespace"
 )
 
 // Params are the scenario's parameters.
@@ -35,14 +35,14 @@ type Params struct {
 }
 
 // unlimitedRequestRate is a request limit high enough to admit all proxies at once.
-const atOnce = 1000
+const unlimitedRequestRate = 1000
 
 // Scenario implements istiod-cost.
 type Scenario struct{}
 
 var (
-	_ scenario.Scenario   = Scenario{}
-	_ scenario.GuardNames = Scenario{}
+	_ scenario.Scenario      = Scenario{}
+	_ scenario.GuardProvider = Scenario{}
 )
 
 func (Scenario) Name() string { return "istiod-cost" }
@@ -53,19 +53,19 @@ func (Scenario) Summary() string {
 
 // Needs requires istiod as a local process, because the live heap of a pod cannot be queried.
 func (Scenario) Needs(any) cluster.Capabilities {
-	return cluster.Capabilities{cluster.ScriptedMesh, cluster.Processes}
+	return cluster.Capabilities{cluster.ScriptedMesh, cluster.IstiodProcesses}
 }
 
 func (Scenario) Components(cluster.Capabilities) []string { return []string{scenario.Istiod} }
 
 func (Scenario) Defaults() any {
-	return &Params{Connections: 200, Endpoints: 2000, PerService: 10, Namespaces: 10, Scope: All, Ramp: 10, RequestLimit: atOnce}
+	return &Params{Connections: 200, Endpoints: 2000, PerService: 10, Namespaces: 10, Scope: ScopeAll, Ramp: 10, RequestLimit: unlimitedRequestRate}
 }
 
 func (Scenario) Check(params any, _ map[string]string) error {
 	p := params.(*Params)
-	if p.Scope == Namespace && p.Namespaces == 1 {
-		return scenario.Refuse("scope", "with one namespace a proxy's own has all services: set namespaces to 2 or more")
+	if p.Scope == ScopeNamespace && p.Namespaces == 1 {
+		return scenario.NewFieldError("scope", "with one namespace a proxy's own has all services: set namespaces to 2 or more")
 	}
 	return nil
 }
@@ -82,7 +82,7 @@ func (p *Params) endpointsOf(service int) int {
 // load returns the memory model's input when all proxies are connected.
 func (p *Params) load() memmodel.Load {
 	l := memmodel.Load{Connections: p.Connections, Endpoints: p.Endpoints, Visible: p.Endpoints}
-	if p.Scope == Namespace {
+	if p.Scope == ScopeNamespace {
 		l.Visible = 0
 		for i := 0; i < p.services(); i += p.Namespaces {
 			l.Visible += p.endpointsOf(i)
@@ -93,11 +93,13 @@ func (p *Params) load() memmodel.Load {
 
 // isUnconstrained reports whether istiod runs as it did when the laws were measured: admitting all
 // proxies at once, with no memory limit.
-func (p *Params) unhindered() bool { return p.Limit == 0 && p.RequestLimit >= atOnce }
+func (p *Params) isUnconstrained() bool {
+	return p.Limit == 0 && p.RequestLimit >= unlimitedRequestRate
+}
 
 // istiod returns the replicas' settings. Connections stay open until the script ends them.
-func (p *Params) istiod() component.Istiod {
-	return component.Istiod{Replicas: 1, RequestLimit: p.RequestLimit, MemoryLimit: int64(p.Limit) << 20}
+func (p *Params) istiod() component.IstiodSpec {
+	return component.IstiodSpec{Replicas: 1, RequestLimit: p.RequestLimit, MemoryLimit: int64(p.Limit) << 20}
 }
 
 // rampTime returns the duration of the slow ramp.
@@ -107,15 +109,15 @@ func (p *Params) rampTime() time.Duration {
 
 // Typical costs, used only to estimate the script's duration.
 const (
-	writeTime  = 3 * time.Millisecond  // per Service with its endpoints
-	answerTime = 10 * time.Microsecond // CPU time per connection and endpoint
+	writeTime = 3 * time.Millisecond  // per Service with its endpoints
+	pushTime  = 10 * time.Microsecond // CPU time per connection and endpoint
 )
 
-func (Scenario) Expected(params any) time.Duration {
+func (Scenario) ExpectedDuration(params any) time.Duration {
 	p := params.(*Params)
 	l := p.load()
-	sent := time.Duration(l.Connections*l.Visible) * answerTime
-	return time.Duration(p.services())*writeTime + 2*connections.Start + p.rampTime() + 2*sent + p.admission() + 4*quiet + 3*sampled
+	sent := time.Duration(l.Connections*l.Visible) * pushTime
+	return time.Duration(p.services())*writeTime + 2*connections.NominalStartTime + p.rampTime() + 2*sent + p.admission() + 4*quietPeriod + 3*sampleDelay
 }
 
 // admission returns how long istiod needs to admit all proxies at its request limit.

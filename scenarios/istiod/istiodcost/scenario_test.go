@@ -16,24 +16,24 @@ func params(change func(*Params)) *Params {
 	return p
 }
 
-func TestEveryKeyReadsWhatItDefines(t *testing.T) {
+func TestPredictionUsesOnlyDefinedSeries(t *testing.T) {
 	t.Parallel()
 	for name, p := range map[string]*Params{
 		"defaults":      params(func(*Params) {}),
 		"no endpoints":  params(func(p *Params) { p.Endpoints = 0 }),
-		"own namespace": params(func(p *Params) { p.Scope = Namespace }),
+		"own namespace": params(func(p *Params) { p.Scope = ScopeNamespace }),
 		"held back":     params(func(p *Params) { p.Limit = 512 }),
 	} {
 		key, err := Scenario{}.Predict(scenario.Input{Params: p})
 		if err != nil {
 			t.Fatal(err)
 		}
-		scenariotest.ReadsDefinedSeries(t, name, key)
-		scenariotest.HasBasis(t, name, key)
+		scenariotest.CheckSeriesDefined(t, name, key)
+		scenariotest.CheckWellFormed(t, name, key)
 	}
 }
 
-func TestTheLoadIsWhatAProxySees(t *testing.T) {
+func TestLoadCountsVisibleEndpoints(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		p        *Params
@@ -41,10 +41,10 @@ func TestTheLoadIsWhatAProxySees(t *testing.T) {
 		want     memmodel.Load
 	}{
 		"all of it":                       {params(func(*Params) {}), 200, memmodel.Load{Connections: 200, Endpoints: 2000, Visible: 2000}},
-		"its own namespace":               {params(func(p *Params) { p.Scope = Namespace }), 200, memmodel.Load{Connections: 200, Endpoints: 2000, Visible: 200}},
-		"one service more in it":          {params(func(p *Params) { p.Scope, p.Endpoints = Namespace, 2005 }), 201, memmodel.Load{Connections: 200, Endpoints: 2005, Visible: 205}},
-		"nothing":                         {params(func(p *Params) { p.Scope, p.Endpoints = Namespace, 0 }), 0, memmodel.Load{Connections: 200}},
-		"fewer services than namespaces":  {params(func(p *Params) { p.Scope, p.Endpoints = Namespace, 50 }), 5, memmodel.Load{Connections: 200, Endpoints: 50, Visible: 10}},
+		"its own namespace":               {params(func(p *Params) { p.Scope = ScopeNamespace }), 200, memmodel.Load{Connections: 200, Endpoints: 2000, Visible: 200}},
+		"one service more in it":          {params(func(p *Params) { p.Scope, p.Endpoints = ScopeNamespace, 2005 }), 201, memmodel.Load{Connections: 200, Endpoints: 2005, Visible: 205}},
+		"nothing":                         {params(func(p *Params) { p.Scope, p.Endpoints = ScopeNamespace, 0 }), 0, memmodel.Load{Connections: 200}},
+		"fewer services than namespaces":  {params(func(p *Params) { p.Scope, p.Endpoints = ScopeNamespace, 50 }), 5, memmodel.Load{Connections: 200, Endpoints: 50, Visible: 10}},
 		"one service of all its endpoint": {params(func(p *Params) { p.PerService, p.Endpoints = 1000, 1000 }), 1, memmodel.Load{Connections: 200, Endpoints: 1000, Visible: 1000}},
 	} {
 		if got := c.p.load(); got != c.want || c.p.services() != c.services {
@@ -56,7 +56,7 @@ func TestTheLoadIsWhatAProxySees(t *testing.T) {
 // The objects that the script creates must match the model's input.
 func TestTheMeshHasTheEndpointsOfTheLoad(t *testing.T) {
 	t.Parallel()
-	p := params(func(p *Params) { p.Scope, p.Endpoints = Namespace, 2005 })
+	p := params(func(p *Params) { p.Scope, p.Endpoints = ScopeNamespace, 2005 })
 	seen, visible := map[string]bool{}, 0
 	for i := range p.services() {
 		service, slice := p.service(i), p.slice(i)
@@ -78,18 +78,18 @@ func TestTheMeshHasTheEndpointsOfTheLoad(t *testing.T) {
 	}
 }
 
-func TestParametersWithoutMeaningAreRefused(t *testing.T) {
+func TestInvalidParametersAreRejected(t *testing.T) {
 	t.Parallel()
 	if err := (Scenario{}).Check(params(func(*Params) {}), nil); err != nil {
 		t.Error(err)
 	}
-	err := Scenario{}.Check(params(func(p *Params) { p.Scope, p.Namespaces = Namespace, 1 }), nil)
+	err := Scenario{}.Check(params(func(p *Params) { p.Scope, p.Namespaces = ScopeNamespace, 1 }), nil)
 	if err == nil || !strings.Contains(err.Error(), "scope") {
 		t.Errorf("error %v", err)
 	}
 }
 
-func TestTheGuardIsTheLimitOfThePod(t *testing.T) {
+func TestMemoryGuardLimit(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		p      *Params
@@ -110,7 +110,7 @@ func TestTheGuardIsTheLimitOfThePod(t *testing.T) {
 	}
 }
 
-func TestAnIstiodWithAnyLimitIsHeldBack(t *testing.T) {
+func TestIsUnconstrained(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		p    *Params
@@ -121,7 +121,7 @@ func TestAnIstiodWithAnyLimitIsHeldBack(t *testing.T) {
 		"a limit on memory":   {params(func(p *Params) { p.Limit = 1024 }), false},
 		"a limit on requests": {params(func(p *Params) { p.RequestLimit = 100 }), false},
 	} {
-		if got := c.p.unhindered(); got != c.want {
+		if got := c.p.isUnconstrained(); got != c.want {
 			t.Errorf("%s: unhindered %t", name, got)
 		}
 	}
@@ -130,7 +130,7 @@ func TestAnIstiodWithAnyLimitIsHeldBack(t *testing.T) {
 func TestTheExpectedTimeGrowsWithTheLoad(t *testing.T) {
 	t.Parallel()
 	small, large := params(func(p *Params) { p.Connections = 50 }), params(func(p *Params) { p.Connections = 400; p.Endpoints = 8000 })
-	if a, b := (Scenario{}).Expected(small), (Scenario{}).Expected(large); a <= 0 || b < a+large.rampTime()-small.rampTime() {
+	if a, b := (Scenario{}).ExpectedDuration(small), (Scenario{}).ExpectedDuration(large); a <= 0 || b < a+large.rampTime()-small.rampTime() {
 		t.Errorf("%s and %s", a, b)
 	}
 	if !slices.Contains(Scenario{}.Needs(small), "processes") {

@@ -11,16 +11,16 @@ import (
 
 // Steps of the script.
 const (
-	StepMesh     = "write the mesh"
-	StepStart    = "start istiod"
-	StepIdle     = "no connections"
-	StepIdleHeap = "live heap without connections"
-	StepRamp     = "connect one by one"
-	StepRampHeap = "live heap with the connections"
-	StepPush     = "push everything to all"
-	StepSecond   = "start a second istiod"
-	StepBurst    = "lose the first, all connect to the second"
-	StepBackHeap = "live heap after the burst"
+	StepMesh      = "write the mesh"
+	StepStart     = "start istiod"
+	StepIdle      = "no connections"
+	StepIdleHeap  = "live heap without connections"
+	StepRamp      = "connect one by one"
+	StepRampHeap  = "live heap with the connections"
+	StepPush      = "push everything to all"
+	StepSecond    = "start a second istiod"
+	StepBurst     = "lose the first, all connect to the second"
+	StepBurstHeap = "live heap after the burst"
 )
 
 // The replicas: the second takes over from the first.
@@ -32,9 +32,9 @@ const (
 
 // Labels of the live heap samples in the recording.
 const (
-	heapIdle = "idle"
-	heapRamp = "after the slow ramp"
-	heapBack = "after the burst"
+	heapIdle  = "idle"
+	heapRamp  = "after the slow ramp"
+	heapBurst = "after the burst"
 )
 
 const (
@@ -43,20 +43,20 @@ const (
 	quietLimit = 5 * time.Minute
 	// quietPeriod is how long istiod must send nothing for a phase to end. A push starts 0.1 s
 	// after a change (PILOT_DEBOUNCE_AFTER), or about a second on a busy machine.
-	quiet = 3 * time.Second
+	quietPeriod = 3 * time.Second
 	// sampleDelay is how long it takes for a phase's cost to show in the samples.
-	sampled = 3 * time.Second
+	sampleDelay = 3 * time.Second
 )
 
 // errUnexpectedReplicas is an error because the series select replicas by name.
-var errOthers = errors.New("the replicas of istiod are not istiod-0 and istiod-1")
+var errUnexpectedReplicas = errors.New("the replicas of istiod are not istiod-0 and istiod-1")
 
 // Script uses one fresh istiod for the ramp and the push, and another for the burst, because a
 // process's earlier memory peak would hide a later one.
-func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error {
+func (Scenario) Script(ctx context.Context, params any, st *driver.Driver) error {
 	p, cp := params.(*Params), st.ControlPlane
-	limit := st.Patience(quietLimit)
-	settle := func(ctx context.Context) error { return cp.AwaitQuiet(ctx, quiet, limit) }
+	limit := st.AdjustTimeout(quietLimit)
+	settle := func(ctx context.Context) error { return cp.AwaitQuiet(ctx, quietPeriod, limit) }
 	for _, step := range []struct {
 		name string
 		do   func(ctx context.Context) error
@@ -64,12 +64,12 @@ func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error 
 		{StepMesh, func(ctx context.Context) error { return p.writeMesh(ctx, st) }},
 		{StepStart, func(ctx context.Context) error { return cp.Deploy(ctx, p.istiod()) }},
 		{StepIdle, settle},
-		{StepIdleHeap, func(ctx context.Context) error { return collect(ctx, st, first, heapIdle) }},
+		{StepIdleHeap, func(ctx context.Context) error { return forceGC(ctx, st, first, heapIdle) }},
 		{StepRamp, then(func(ctx context.Context) error {
-			return cp.Connect(ctx, driver.Fleet{Proxies: p.Connections, Together: true, Over: p.rampTime()})
+			return cp.Connect(ctx, driver.ProxyConfig{Proxies: p.Connections, StartTogether: true, RampUp: p.rampTime()})
 		}, settle)},
-		{StepRampHeap, func(ctx context.Context) error { return collect(ctx, st, first, heapRamp) }},
-		{StepPush, then(func(ctx context.Context) error { return st.Client.Create(ctx, pushOfAll()) }, settle)},
+		{StepRampHeap, func(ctx context.Context) error { return forceGC(ctx, st, first, heapRamp) }},
+		{StepPush, then(func(ctx context.Context) error { return st.Client.Create(ctx, fullPushFilter()) }, settle)},
 		{StepSecond, then(func(ctx context.Context) error {
 			if err := cp.Scale(ctx, both); err != nil {
 				return err
@@ -77,14 +77,14 @@ func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error 
 			return cp.AwaitReady(ctx, both, readyLimit)
 		}, settle)},
 		{StepBurst, then(func(ctx context.Context) error {
-			if _, err := cp.Evict(ctx, []string{first}, component.Eviction{By: "SIGKILL", ReplacedAfter: -1}); err != nil {
+			if _, err := cp.Evict(ctx, []string{first}, component.Eviction{Method: "SIGKILL", ReplacedAfter: -1}); err != nil {
 				return err
 			}
 			return cp.AwaitConnected(ctx, limit)
 		}, settle)},
-		{StepBackHeap, func(ctx context.Context) error { return collect(ctx, st, second, heapBack) }},
+		{StepBurstHeap, func(ctx context.Context) error { return forceGC(ctx, st, second, heapBurst) }},
 	} {
-		if err := st.Step(ctx, step.name, step.do); err != nil {
+		if err := st.RunStep(ctx, step.name, step.do); err != nil {
 			return err
 		}
 	}
@@ -102,12 +102,12 @@ func then(do, after func(ctx context.Context) error) func(ctx context.Context) e
 }
 
 // forceGC triggers a garbage collection in a replica and waits until its CPU cost has been sampled.
-func collect(ctx context.Context, st *driver.Stage, replica, occasion string) error {
+func forceGC(ctx context.Context, st *driver.Driver, replica, occasion string) error {
 	if there := st.ControlPlane.Replicas(); len(there) != 1 || there[0] != replica {
-		return errOthers
+		return errUnexpectedReplicas
 	}
-	if err := st.ControlPlane.Collect(ctx, replica, occasion); err != nil {
+	if err := st.ControlPlane.CollectGarbage(ctx, replica, occasion); err != nil {
 		return err
 	}
-	return st.Pass(ctx, sampled)
+	return st.Sleep(ctx, sampleDelay)
 }

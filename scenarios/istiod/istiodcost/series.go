@@ -13,7 +13,7 @@ const mega = 1e6
 // Names of series.
 const (
 	// memoryName is the RSS of the most recently sampled replica, in MB.
-	heldName     = "memory"
+	memoryName   = "memory"
 	servicesName = "services"
 )
 
@@ -36,7 +36,7 @@ var sentTypes = map[string]string{
 // definitions returns all series that the prediction uses.
 func definitions() []series.Definition {
 	var out []series.Definition
-	for _, d := range series.FleetDefinitions() {
+	for _, d := range series.MeshDefinitions() {
 		if d.Name == series.ConnectedName || d.Name == series.ProxiesName {
 			out = append(out, d)
 		}
@@ -55,7 +55,7 @@ func definitions() []series.Definition {
 			series.Definition{Name: raw, Unit: "B", Doc: doc, Sample: from},
 			series.Definition{Name: name, Unit: "MB", Doc: doc, Derive: &series.Derived{Inputs: []string{raw}, Value: func(in []float64) float64 { return in[0] / mega }}})
 	}
-	inMB(heldName, "memory that is resident of the istiod that was sampled last", of(recording.ResidentMemory))
+	inMB(memoryName, "memory that is resident of the istiod that was sampled last", of(recording.ResidentMemory))
 	for _, replica := range []string{first, second} {
 		inMB(peakName(replica), "the most memory that was ever resident of "+replica, of(recording.PeakMemory, "replica", replica))
 		inMB(residentName(replica), "memory that is resident of "+replica, of(recording.ResidentMemory, "replica", replica))
@@ -67,7 +67,7 @@ func definitions() []series.Definition {
 				Sample: of("pilot_xds_config_size_bytes_sum", "replica", replica, "type", sentTypes[typ])})
 		}
 	}
-	for _, occasion := range []string{heapIdle, heapRamp, heapBack} {
+	for _, occasion := range []string{heapIdle, heapRamp, heapBurst} {
 		inMB(liveName(occasion), "what the heap holds once garbage is collected, "+occasion, of(recording.LiveHeap, "at", occasion))
 	}
 	return append(out, series.Definition{Name: servicesName, Unit: "services", Doc: "services that " + first + " knows", Sample: of("pilot_services", "replica", first)})

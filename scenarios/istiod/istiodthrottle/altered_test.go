@@ -15,13 +15,13 @@ const recorded = "../../../results/baselines/istiod-throttle/small-pushes-cpu-60
 // In the kind recording, the kubelet refreshes the CPU counters only every ten seconds.
 func TestRealRecordingsPass(t *testing.T) {
 	t.Parallel()
-	enginetest.Pass(t, recorded, "testdata/kind")
+	enginetest.AssertPass(t, recorded, "testdata/kind")
 }
 
-func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
+func TestTamperedRecordingsBreakClaims(t *testing.T) {
 	t.Parallel()
-	times := func(series string, factor float64) func(tp *enginetest.Tape) {
-		return func(tp *enginetest.Tape) {
+	times := func(series string, factor float64) func(tp *enginetest.Recording) {
+		return func(tp *enginetest.Recording) {
 			for i := range tp.Facts {
 				if s := tp.Facts[i].Sample; s != nil && s.Series == series {
 					s.Value *= factor
@@ -30,11 +30,11 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct {
-		alter func(tp *enginetest.Tape)
+		alter func(tp *enginetest.Recording)
 		claim string
 	}{
 		"GOMAXPROCS is twice the limit": {times("go_sched_gomaxprocs_threads", 2), "gomaxprocs"},
-		"admissions take half as long": {func(tp *enginetest.Tape) {
+		"admissions take half as long": {func(tp *enginetest.Recording) {
 			begin := tp.Facts[tp.StepBegin(connections.StepConnect)].T
 			for i := range tp.Facts {
 				if c := tp.Facts[i].Connection; c != nil && c.AtNS > begin && c.AtNS < begin+int64(20*time.Second) {
@@ -43,10 +43,10 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 			}
 		}, "admissions"},
 		"the kernel enforces no limit":    {times(recording.CPUPeriods, 0), "in-force"},
-		"four times as much is used":      {times(recording.CPUUse, 4), "capped"},
-		"twice as many are throttled":     {times(recording.CPUThrottled, 2), "throttled"},
-		"nothing was used when throttled": {times(recording.CPUUse, 0.3), "throttled"},
+		"four times as much is used":      {times(recording.CPUUsageSeconds, 4), "capped"},
+		"twice as many are throttled":     {times(recording.CPUThrottledPeriods, 2), "throttled"},
+		"nothing was used when throttled": {times(recording.CPUUsageSeconds, 0.3), "throttled"},
 	} {
-		enginetest.AlterBreaks(t, name, recorded, c.alter, c.claim)
+		enginetest.AssertTamperingBreaks(t, name, recorded, c.alter, c.claim)
 	}
 }

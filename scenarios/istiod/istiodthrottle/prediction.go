@@ -12,7 +12,7 @@ import (
 )
 
 // ModelName is the name of the model in reports.
-const Model = "CPU limits"
+const ModelName = "CPU limits"
 
 // ThrottledGuard is the ID of the guard on the percentage of throttled CFS periods.
 const ThrottledGuard = "throttling"
@@ -21,62 +21,62 @@ const guardSentence = "periods of istiod's limit that are throttled, in percent 
 
 // defaultThrottledLimit is the threshold of the Kubernetes mixin's CPUThrottlingHigh alert, in
 // percent.
-const usualThrottled = 25
+const defaultThrottledLimit = 25
 
 // Predict returns the expected effects of the CPU limit on istiod. Throttling depends on actual CPU
 // use, so the claims check that the two are consistent.
 func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*Params)
-	k := key{params: p, pods: in.On.Has(cluster.Kubelet)}
+	k := claimBuilder{params: p, pods: in.Capabilities.Has(cluster.Kubelet)}
 	push := series.Window{From: StepPush, To: StepPush}
 	return judge.Prediction{
-		Model: Model,
+		Model: ModelName,
 		Notes: []string{
 			"istiod tells nobody its PushThrottle: it follows from GOMAXPROCS by the formula of its request limit, which shows in how fast it admits proxies.",
 		},
-		Definitions: append(definitions(), series.FleetDefinitions()...),
+		Definitions: append(definitions(), series.MeshDefinitions()...),
 		Computed:    computed,
 		Claims:      k.claims(),
 		Guards: []judge.Guard{{
 			ID: ThrottledGuard, Sentence: guardSentence, Series: throttledShare,
-			Limit: judge.LimitOf(in.Guards, ThrottledGuard, usualThrottled), Window: push,
+			Limit: judge.LimitOf(in.Guards, ThrottledGuard, defaultThrottledLimit), Window: push,
 		}},
 		Chart:  chart(),
 		Tables: p.tables(),
 	}, nil
 }
 
-func (k key) claims() []judge.Claim {
+func (k claimBuilder) claims() []judge.Claim {
 	claim := func(id, sentence string, basis []string, predicted string, eval func(set *series.Set, in series.Interval) (judge.Finding, error), w series.Window, of ...string) judge.Claim {
-		return judge.Claim{ID: id, Sentence: sentence, Basis: basis, Check: check{predicted: predicted, window: w, of: of, eval: eval}}
+		return judge.Claim{ID: id, Sentence: sentence, Basis: basis, Check: windowCheck{predicted: predicted, window: w, of: of, eval: eval}}
 	}
 	step := func(name string) series.Window { return series.Window{From: name, To: name} }
 	all := []string{cpuUse, cpuPeriods, cpuThrottled, cpuLost, cpus}
 	procsBasis := cpumodel.ChartBasis()
-	if k.params.Procs == Runtime {
+	if k.params.Procs == ProcsFromRuntime {
 		procsBasis = cpumodel.RuntimeBasis()
 	}
 	return []judge.Claim{
-		claim("gomaxprocs", "istiod runs Go code on as many CPUs at a time as its limit makes of it", procsBasis, k.procsText(), k.procs, step(StepPush), procs, cpus),
-		claim("admissions", "and admits new streams at the rate that follows", cpumodel.ThrottleBasis(), k.admissionsText(), k.admissions, step(connections.StepConnect), series.ConnectedName),
-		claim("in-force", "the kernel enforces the limit in periods of 100 ms, and counts those in which istiod asks for time", cpumodel.PeriodBasis(), "some, and 10 a second at most", k.inForce, step(StepPush), all...),
-		claim("capped", "in no second istiod uses more than the limit lets pass", cpumodel.PeriodBasis(), k.cappedText(), k.capped, series.Window{From: StepQuiet, To: StepPush}, all...),
-		claim("throttled", "as many periods are throttled as the CPU time that was used, and the time that was lost, allow for", cpumodel.SliceBasis(), k.throttledText(), k.throttled, step(StepPush), append(all, k.measured()...)...),
+		claim("gomaxprocs", "istiod runs Go code on as many CPUs at a time as its limit makes of it", procsBasis, k.procsText(), k.checkProcs, step(StepPush), procs, cpus),
+		claim("admissions", "and admits new streams at the rate that follows", cpumodel.ThrottleBasis(), k.admissionsText(), k.checkAdmissions, step(connections.StepConnect), series.ConnectedName),
+		claim("in-force", "the kernel enforces the limit in periods of 100 ms, and counts those in which istiod asks for time", cpumodel.PeriodBasis(), "some, and 10 a second at most", k.checkEnforced, step(StepPush), all...),
+		claim("capped", "in no second istiod uses more than the limit lets pass", cpumodel.PeriodBasis(), k.cappedText(), k.checkCapped, series.Window{From: StepQuiet, To: StepPush}, all...),
+		claim("throttled", "as many periods are throttled as the CPU time that was used, and the time that was lost, allow for", cpumodel.SliceBasis(), k.throttledText(), k.checkThrottled, step(StepPush), append(all, k.measured()...)...),
 	}
 }
 
-func (k key) procsText() string {
-	if k.params.Procs == Runtime {
-		return fmt.Sprintf("%d, or the machine's CPUs if those are fewer", k.params.procs(mostCPUs))
+func (k claimBuilder) procsText() string {
+	if k.params.Procs == ProcsFromRuntime {
+		return fmt.Sprintf("%d, or the machine's CPUs if those are fewer", k.params.procs(maxCPUs))
 	}
-	return fmt.Sprintf("%d", k.params.procs(mostCPUs))
+	return fmt.Sprintf("%d", k.params.procs(maxCPUs))
 }
 
-func (k key) cappedText() string {
+func (k claimBuilder) cappedText() string {
 	return fmt.Sprintf("%.3g cores, and what a period more and CPUs' slices add", k.params.CPU.Cores())
 }
 
-func (k key) throttledText() string {
+func (k claimBuilder) throttledText() string {
 	return fmt.Sprintf("each uses %s, less 5 ms for every other CPU", k.params.CPU.Quota())
 }
 

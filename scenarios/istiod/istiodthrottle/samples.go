@@ -71,10 +71,10 @@ func (h histogram) definitions() []series.Definition {
 func definitions() []series.Definition {
 	istiod := map[string]string{recording.ContainerLabel: recording.IstiodContainer}
 	out := []series.Definition{
-		sampled(cpuUse, "s", "CPU time that istiod used", recording.CPUUse, istiod),
+		sampled(cpuUse, "s", "CPU time that istiod used", recording.CPUUsageSeconds, istiod),
 		sampled(cpuPeriods, "periods", "periods of its limit that the kernel counted", recording.CPUPeriods, istiod),
-		sampled(cpuThrottled, "periods", "those that were throttled", recording.CPUThrottled, istiod),
-		sampled(cpuLost, "s", "time for which CPUs waited", recording.CPULost, istiod),
+		sampled(cpuThrottled, "periods", "those that were throttled", recording.CPUThrottledPeriods, istiod),
+		sampled(cpuLost, "s", "time for which CPUs waited", recording.CPUThrottledSeconds, istiod),
 		sampled(cpus, "CPUs", "CPUs of the machine", recording.MachineCPUs, nil),
 		sampled(procs, "", "GOMAXPROCS of istiod", "go_sched_gomaxprocs_threads", nil),
 	}
@@ -82,21 +82,21 @@ func definitions() []series.Definition {
 }
 
 // cpuSample holds the CFS counters since istiod started.
-type reading struct {
+type cpuSample struct {
 	t time.Duration
-	cpumodel.Count
+	cpumodel.CPUStats
 }
 
 // readCPUSamples returns the CPU samples in an interval, in order. If they are unusable, why gives
 // the reason.
-func readings(set *series.Set, in series.Interval) (out []reading, why string, err error) {
+func readCPUSamples(set *series.Set, in series.Interval) (out []cpuSample, why string, err error) {
 	states, err := set.Join(in, cpuUse, cpuPeriods, cpuThrottled, cpuLost)
 	if err != nil {
 		return nil, "", err
 	}
 	for _, s := range states {
 		value := func(i int) float64 { return s.Points[i].Value.Num }
-		r := reading{s.Points[0].T, cpumodel.Count{Use: span(value(0)), Periods: int64(value(1)), Throttled: int64(value(2)), Lost: span(value(3))}}
+		r := cpuSample{s.Points[0].T, cpumodel.CPUStats{Use: span(value(0)), Periods: int64(value(1)), Throttled: int64(value(2)), Lost: span(value(3))}}
 		if n := len(out); n > 0 {
 			if c := between(out[n-1], r); c.Use < 0 || c.Periods < 0 || c.Throttled < 0 || c.Lost < 0 {
 				return nil, "the kernel's counts went back: they are of several containers", nil
@@ -116,20 +116,20 @@ func readings(set *series.Set, in series.Interval) (out []reading, why string, e
 func span(seconds float64) time.Duration { return time.Duration(seconds * float64(time.Second)) }
 
 // between returns the counter increases from a to b.
-func between(a, b reading) cpumodel.Count {
-	return cpumodel.Count{Span: b.t - a.t, Use: b.Use - a.Use, Lost: b.Lost - a.Lost, Periods: b.Periods - a.Periods, Throttled: b.Throttled - a.Throttled}
+func between(a, b cpuSample) cpumodel.CPUStats {
+	return cpumodel.CPUStats{Span: b.t - a.t, Use: b.Use - a.Use, Lost: b.Lost - a.Lost, Periods: b.Periods - a.Periods, Throttled: b.Throttled - a.Throttled}
 }
 
-func whole(rs []reading) cpumodel.Count { return between(rs[0], rs[len(rs)-1]) }
+func totalCount(rs []cpuSample) cpumodel.CPUStats { return between(rs[0], rs[len(rs)-1]) }
 
 // splitSpans splits the samples into consecutive spans of at least the given length, and returns
 // the first and last sample of each.
-func stretches(rs []reading, least time.Duration) [][2]reading {
-	var out [][2]reading
+func splitSpans(rs []cpuSample, minimum time.Duration) [][2]cpuSample {
+	var out [][2]cpuSample
 	from := rs[0]
 	for _, r := range rs[1:] {
-		if r.t-from.t >= least {
-			out = append(out, [2]reading{from, r})
+		if r.t-from.t >= minimum {
+			out = append(out, [2]cpuSample{from, r})
 			from = r
 		}
 	}
@@ -146,14 +146,14 @@ func computed(set *series.Set) []*series.Series {
 	if !ok {
 		return out
 	}
-	rs, why, err := readings(set, in)
+	rs, why, err := readCPUSamples(set, in)
 	if why != "" || err != nil {
 		return out
 	}
-	for _, s := range stretches(rs, time.Second) {
+	for _, s := range splitSpans(rs, time.Second) {
 		c := between(s[0], s[1])
 		add := func(of *series.Series, v float64) {
-			of.Points = append(of.Points, series.Point{T: s[0].t, Value: series.Number(v), Ref: "sample of " + recording.CPUUse})
+			of.Points = append(of.Points, series.Point{T: s[0].t, Value: series.Number(v), Ref: "sample of " + recording.CPUUsageSeconds})
 		}
 		add(use, c.Use.Seconds()/c.Span.Seconds())
 		add(share, percent(c.Throttled, c.Periods))
@@ -171,12 +171,12 @@ func percent(part, of int64) float64 {
 // quantile returns the bucket range that contains quantile q during the interval, and the number of
 // observations.
 func (h histogram) quantile(set *series.Set, in series.Interval, q float64) (text string, n float64, err error) {
-	if n, err = growth(set, h.count(), in); err != nil || n == 0 {
+	if n, err = increase(set, h.count(), in); err != nil || n == 0 {
 		return "-", n, err
 	}
 	below := 0.0
 	for _, b := range h.bounds {
-		upTo, err := growth(set, h.bucket(b), in)
+		upTo, err := increase(set, h.bucket(b), in)
 		if err != nil {
 			return "", 0, err
 		}
@@ -190,11 +190,11 @@ func (h histogram) quantile(set *series.Set, in series.Interval, q float64) (tex
 
 // mean returns the formatted mean of the observations in the interval.
 func (h histogram) mean(set *series.Set, in series.Interval) (string, error) {
-	sum, err := growth(set, h.sum(), in)
+	sum, err := increase(set, h.sum(), in)
 	if err != nil {
 		return "", err
 	}
-	n, err := growth(set, h.count(), in)
+	n, err := increase(set, h.count(), in)
 	if err != nil || n == 0 {
 		return "-", err
 	}
@@ -203,7 +203,7 @@ func (h histogram) mean(set *series.Set, in series.Interval) (string, error) {
 
 // increase returns a counter's increase over the interval. A counter that is not yet exported
 // counts as 0.
-func growth(set *series.Set, name string, in series.Interval) (float64, error) {
+func increase(set *series.Set, name string, in series.Interval) (float64, error) {
 	s, err := set.Get(name)
 	if err != nil {
 		return 0, err
@@ -214,7 +214,7 @@ func growth(set *series.Set, name string, in series.Interval) (float64, error) {
 }
 
 // machineCPUs returns the machine's CPU count, or 0 if it was not recorded.
-func machine(set *series.Set) (int, error) {
+func machineCPUs(set *series.Set) (int, error) {
 	s, err := set.Get(cpus)
 	if err != nil {
 		return 0, err

@@ -16,8 +16,8 @@ import (
 
 // Values of Params.Procs: GOMAXPROCS is set by the Helm chart or by the Go runtime.
 const (
-	Chart   = "chart"
-	Runtime = "runtime"
+	ProcsFromChart   = "chart"
+	ProcsFromRuntime = "runtime"
 )
 
 // Params are the scenario's parameters.
@@ -40,11 +40,11 @@ const (
 )
 
 // Scenario implements istiod-throttle.
-type Scenario struct{ connections.Base }
+type Scenario struct{ connections.BaseScenario }
 
 var (
-	_ scenario.Scenario   = Scenario{}
-	_ scenario.GuardNames = Scenario{}
+	_ scenario.Scenario      = Scenario{}
+	_ scenario.GuardProvider = Scenario{}
 )
 
 func (Scenario) Name() string { return "istiod-throttle" }
@@ -62,69 +62,69 @@ func (Scenario) Guards() map[string]string {
 // sets it.
 func (Scenario) Needs(params any) cluster.Capabilities {
 	needs := cluster.Capabilities{cluster.ScriptedMesh}
-	if params.(*Params).Procs == Runtime {
-		needs = append(needs, cluster.Processes)
+	if params.(*Params).Procs == ProcsFromRuntime {
+		needs = append(needs, cluster.IstiodProcesses)
 	}
 	return needs
 }
 
 func (Scenario) Defaults() any {
 	return &Params{
-		CPU: 600, Procs: Chart, Connections: 150, Services: 50,
+		CPU: 600, Procs: ProcsFromChart, Connections: 150, Services: 50,
 		Quiet: scenario.Duration(10 * time.Second), Every: scenario.Duration(time.Second), Push: scenario.Duration(30 * time.Second),
 	}
 }
 
 // Parameter bounds that struct tags cannot express.
 const (
-	leastCPU = 300 * cpumodel.Core / 1000
-	mostCPU  = 16 * cpumodel.Core
+	minCPU = 300 * cpumodel.Core / 1000
+	maxCPU = 16 * cpumodel.Core
 	// minEvery is twice istiod's debounce time (PILOT_DEBOUNCE_AFTER), so that each change causes
 	// its own push.
-	leastEvery = 200 * time.Millisecond
-	leastPush  = 5 * time.Second
+	minEvery = 200 * time.Millisecond
+	minPush  = 5 * time.Second
 )
 
 func (Scenario) Check(params any, _ map[string]string) error {
 	p := params.(*Params)
-	if p.CPU < leastCPU || p.CPU > mostCPU {
-		return scenario.Refuse("cpu", "%s is not between %s (with less, CPU time decides how fast istiod admits proxies) and %s", p.CPU, leastCPU, mostCPU)
+	if p.CPU < minCPU || p.CPU > maxCPU {
+		return scenario.NewFieldError("cpu", "%s is not between %s (with less, CPU time decides how fast istiod admits proxies) and %s", p.CPU, minCPU, maxCPU)
 	}
-	if least := int(leastSpan.Seconds() * p.admitted() / part); p.Connections < least {
-		return scenario.Refuse("connections", "%d are admitted too soon to tell at what rate: expected %d or more", p.Connections, least)
+	if minimum := int(minSpan.Seconds() * p.admissionRate() / countedFraction); p.Connections < minimum {
+		return scenario.NewFieldError("connections", "%d are admitted too soon to tell at what rate: expected %d or more", p.Connections, minimum)
 	}
-	if p.Every.Std() < leastEvery {
-		return scenario.Refuse("every", "%s is less than %s: istiod would push several changes at once", p.Every, leastEvery)
+	if p.Every.Std() < minEvery {
+		return scenario.NewFieldError("every", "%s is less than %s: istiod would push several changes at once", p.Every, minEvery)
 	}
-	if p.Push.Std() < max(leastPush, p.Every.Std()) {
-		return scenario.Refuse("push", "%s is less than %s: too few pushes to measure", p.Push, max(leastPush, p.Every.Std()))
+	if p.Push.Std() < max(minPush, p.Every.Std()) {
+		return scenario.NewFieldError("push", "%s is less than %s: too few pushes to measure", p.Push, max(minPush, p.Every.Std()))
 	}
 	return nil
 }
 
 // admissionRate returns the number of new streams per second that istiod admits.
-func (p *Params) admitted() float64 { return connmodel.RequestLimit(p.procs(mostCPUs)) }
+func (p *Params) admissionRate() float64 { return connmodel.RequestLimit(p.procs(maxCPUs)) }
 
 // procs returns GOMAXPROCS on a machine with the given number of CPUs.
 func (p *Params) procs(cpus int) int {
-	if p.Procs == Runtime {
+	if p.Procs == ProcsFromRuntime {
 		return p.CPU.RuntimeProcs(cpus)
 	}
 	return p.CPU.ChartProcs()
 }
 
 // maxCPUs is a CPU count high enough that only the CPU limit determines GOMAXPROCS.
-const mostCPUs = int(mostCPU / cpumodel.Core)
+const maxCPUs = int(maxCPU / cpumodel.Core)
 
-func (p *Params) istiod() component.Istiod {
-	return component.Istiod{Replicas: 1, CPULimit: int(p.CPU), OwnProcs: p.Procs == Runtime}
+func (p *Params) istiod() component.IstiodSpec {
+	return component.IstiodSpec{Replicas: 1, CPULimit: int(p.CPU), DefaultGOMAXPROCS: p.Procs == ProcsFromRuntime}
 }
 
-// Expected returns the estimated duration of the script.
-func (Scenario) Expected(params any) time.Duration {
+// ExpectedDuration returns the estimated duration of the script.
+func (Scenario) ExpectedDuration(params any) time.Duration {
 	p := params.(*Params)
-	ramp := time.Duration(float64(p.Connections) / p.admitted() * float64(time.Second))
-	return 2*connections.Start + ramp + time.Duration(p.Services)*writeTime + p.Quiet.Std() + p.Push.Std() + rest
+	ramp := time.Duration(float64(p.Connections) / p.admissionRate() * float64(time.Second))
+	return 2*connections.NominalStartTime + ramp + time.Duration(p.Services)*writeTime + p.Quiet.Std() + p.Push.Std() + finalWait
 }
 
 // writeTime is the approximate time to create a ServiceEntry.

@@ -27,38 +27,38 @@ func params(change func(p *istiodthrottle.Params)) *istiodthrottle.Params {
 
 func predict(t testing.TB, p *istiodthrottle.Params, provider string) judge.Prediction {
 	t.Helper()
-	out, err := istiodthrottle.Scenario{}.Predict(scenario.Input{Params: p, On: cluster.Offered(provider)})
+	out, err := istiodthrottle.Scenario{}.Predict(scenario.Input{Params: p, Capabilities: cluster.CapabilitiesOf(provider)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return out
 }
 
-func TestEveryKeyReadsDefinedSeriesAndSaysWhy(t *testing.T) {
+func TestPredictionUsesDefinedSeriesAndCitesSources(t *testing.T) {
 	t.Parallel()
 	for _, cpu := range []cpumodel.Limit{300, 600, 1000, 1500, 2000, 16000} {
-		for _, procs := range []string{istiodthrottle.Chart, istiodthrottle.Runtime} {
+		for _, procs := range []string{istiodthrottle.ProcsFromChart, istiodthrottle.ProcsFromRuntime} {
 			for _, provider := range cluster.Providers() {
 				name := fmt.Sprintf("%s, %s, %s", cpu, procs, provider)
 				p := predict(t, params(func(p *istiodthrottle.Params) { p.CPU, p.Procs = cpu, procs }), provider)
-				for _, s := range p.Computed(scenariotest.Empty(t, p.Definitions)) {
+				for _, s := range p.Computed(scenariotest.EmptySeries(t, p.Definitions)) {
 					if len(s.Points) > 0 {
 						t.Errorf("%s: %s has points without a sample", name, s.Name)
 					}
 				}
-				computed := keys(p)
+				computed := computedNames(p)
 				p.Guards, p.Chart.Panels = nil, slices.DeleteFunc(p.Chart.Panels, func(panel judge.Panel) bool {
 					return slices.Contains(computed, panel.Lines[0].Series)
 				})
-				scenariotest.ReadsDefinedSeries(t, name, p)
-				scenariotest.HasBasis(t, name, p)
+				scenariotest.CheckSeriesDefined(t, name, p)
+				scenariotest.CheckWellFormed(t, name, p)
 			}
 		}
 	}
 }
 
 // computedNames returns the names of the computed series, which exist even for an empty recording.
-func keys(p judge.Prediction) []string {
+func computedNames(p judge.Prediction) []string {
 	var out []string
 	for _, s := range p.Computed(&series.Set{}) {
 		out = append(out, s.Name)
@@ -89,8 +89,8 @@ func TestParametersThatCannotBeMeasuredAreRefused(t *testing.T) {
 
 // fakeRun builds a synthetic recording of an istiod with a 600m limit. By default, each second's
 // push uses 200 ms of CPU and is throttled in three of eight periods.
-type tape struct {
-	facts   []recording.Fact
+type fakeRun struct {
+	facts   []recording.Record
 	procs   float64
 	rate    time.Duration // between two admissions
 	cpus    float64
@@ -102,8 +102,8 @@ type counts struct {
 	periods, throttled int64
 }
 
-func honest() *tape {
-	return &tape{procs: 1, rate: 50 * time.Millisecond, cpus: 2, perPush: counts{200 * time.Millisecond, 120 * time.Millisecond, 8, 3}}
+func typicalRun() *fakeRun {
+	return &fakeRun{procs: 1, rate: 50 * time.Millisecond, cpus: 2, perPush: counts{200 * time.Millisecond, 120 * time.Millisecond, 8, 3}}
 }
 
 const (
@@ -115,27 +115,27 @@ const (
 	readingsEvery = 100 * time.Millisecond
 )
 
-func (tp *tape) add(at time.Duration, f recording.Fact) {
+func (tp *fakeRun) add(at time.Duration, f recording.Record) {
 	f.T = int64(at)
 	tp.facts = append(tp.facts, f)
 }
 
-func (tp *tape) sample(at time.Duration, name string, value float64, labels map[string]string) {
-	tp.add(at, recording.Fact{Sample: &recording.Sample{Series: name, Value: value, Labels: labels}})
+func (tp *fakeRun) sample(at time.Duration, name string, value float64, labels map[string]string) {
+	tp.add(at, recording.Record{Sample: &recording.Sample{Series: name, Value: value, Labels: labels}})
 }
 
-func (tp *tape) step(name string, from, to time.Duration) {
-	tp.add(from, recording.Fact{Step: &recording.Step{Name: name, Phase: "begin"}})
-	tp.add(to, recording.Fact{Step: &recording.Step{Name: name, Phase: "end"}})
+func (tp *fakeRun) step(name string, from, to time.Duration) {
+	tp.add(from, recording.Record{Step: &recording.StepEvent{Name: name, Phase: "begin"}})
+	tp.add(to, recording.Record{Step: &recording.StepEvent{Name: name, Phase: "end"}})
 }
 
-func (tp *tape) recording() []recording.Fact {
+func (tp *fakeRun) recording() []recording.Record {
 	tp.sample(time.Second, recording.MachineCPUs, tp.cpus, nil)
 	tp.sample(2*time.Second, "go_sched_gomaxprocs_threads", tp.procs, nil)
 	tp.step(connections.StepConnect, connectBegin, quietBegin-time.Millisecond)
 	tp.step(istiodthrottle.StepQuiet, quietBegin, pushBegin-time.Millisecond)
 	tp.step(istiodthrottle.StepPush, pushBegin, pushEnd)
-	f := recordingtest.NewFleet().Replica(time.Second, recording.ReplicaReady, "istiod-0")
+	f := recordingtest.NewConnectionEvents().Replica(time.Second, recording.ReplicaReady, "istiod-0")
 	for i := range proxies {
 		proxy := fmt.Sprintf("p%03d", i)
 		f.Begin(connectBegin, proxy)
@@ -157,22 +157,22 @@ func (tp *tape) recording() []recording.Fact {
 		}
 		tp.cpu(at, now)
 	}
-	slices.SortStableFunc(tp.facts, func(a, b recording.Fact) int { return int(a.T - b.T) })
+	slices.SortStableFunc(tp.facts, func(a, b recording.Record) int { return int(a.T - b.T) })
 	return tp.facts
 }
 
-func (tp *tape) cpu(at time.Duration, c counts) {
+func (tp *fakeRun) cpu(at time.Duration, c counts) {
 	labels := map[string]string{recording.ContainerLabel: recording.IstiodContainer}
 	tp.sample(at, recording.CPUPeriods, float64(c.periods), labels)
-	tp.sample(at, recording.CPUThrottled, float64(c.throttled), labels)
-	tp.sample(at, recording.CPULost, c.lost.Seconds(), labels)
-	tp.sample(at, recording.CPUUse, c.use.Seconds(), labels)
+	tp.sample(at, recording.CPUThrottledPeriods, float64(c.throttled), labels)
+	tp.sample(at, recording.CPUThrottledSeconds, c.lost.Seconds(), labels)
+	tp.sample(at, recording.CPUUsageSeconds, c.use.Seconds(), labels)
 }
 
-func verdict(t *testing.T, p *istiodthrottle.Params, facts []recording.Fact) judge.Verdict {
+func verdict(t *testing.T, p *istiodthrottle.Params, facts []recording.Record) judge.Verdict {
 	t.Helper()
 	prediction := predict(t, p, cluster.Embedded)
-	set, err := series.Read(recordingtest.Of(t, time.Minute, facts...), prediction.Definitions)
+	set, err := series.Read(recordingtest.NewReader(t, time.Minute, facts...), prediction.Definitions)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -195,9 +195,9 @@ func claim(t *testing.T, v judge.Verdict, id string) judge.ClaimResult {
 	return v.Claims[i]
 }
 
-func TestWhatALimitDoesIsTold(t *testing.T) {
+func TestThrottlingIsReported(t *testing.T) {
 	t.Parallel()
-	v := verdict(t, params(func(*istiodthrottle.Params) {}), honest().recording())
+	v := verdict(t, params(func(*istiodthrottle.Params) {}), typicalRun().recording())
 	if v.Outcome != judge.Pass {
 		t.Fatalf("%s: %q", v.Outcome, v.Reasons)
 	}
@@ -226,21 +226,21 @@ func TestWhatALimitDoesIsTold(t *testing.T) {
 func TestAnIstiodThatIsNotAsPredictedBreaksOneClaim(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		change func(tp *tape)
+		change func(tp *fakeRun)
 		claim  string
 	}{
-		"GOMAXPROCS of a machine without a limit":  {func(tp *tape) { tp.procs = 2 }, "gomaxprocs"},
-		"the admissions of two processors":         {func(tp *tape) { tp.rate = 40 * time.Millisecond }, "admissions"},
-		"admissions at a lower rate":               {func(tp *tape) { tp.rate = 60 * time.Millisecond }, "admissions"},
-		"no limit is enforced":                     {func(tp *tape) { tp.perPush = counts{use: 200 * time.Millisecond} }, "in-force"},
-		"periods of 50 ms":                         {func(tp *tape) { tp.perPush.periods = 20 }, "in-force"},
-		"more is used than the limit":              {func(tp *tape) { tp.perPush.use = 800 * time.Millisecond }, "capped"},
-		"more is throttled than was used":          {func(tp *tape) { tp.perPush.throttled = 5 }, "throttled"},
-		"more time is lost than periods throttled": {func(tp *tape) { tp.perPush.lost = 700 * time.Millisecond }, "throttled"},
+		"GOMAXPROCS of a machine without a limit":  {func(tp *fakeRun) { tp.procs = 2 }, "gomaxprocs"},
+		"the admissions of two processors":         {func(tp *fakeRun) { tp.rate = 40 * time.Millisecond }, "admissions"},
+		"admissions at a lower rate":               {func(tp *fakeRun) { tp.rate = 60 * time.Millisecond }, "admissions"},
+		"no limit is enforced":                     {func(tp *fakeRun) { tp.perPush = counts{use: 200 * time.Millisecond} }, "in-force"},
+		"periods of 50 ms":                         {func(tp *fakeRun) { tp.perPush.periods = 20 }, "in-force"},
+		"more is used than the limit":              {func(tp *fakeRun) { tp.perPush.use = 800 * time.Millisecond }, "capped"},
+		"more is throttled than was used":          {func(tp *fakeRun) { tp.perPush.throttled = 5 }, "throttled"},
+		"more time is lost than periods throttled": {func(tp *fakeRun) { tp.perPush.lost = 700 * time.Millisecond }, "throttled"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			tp := honest()
+			tp := typicalRun()
 			c.change(tp)
 			v := verdict(t, params(func(*istiodthrottle.Params) {}), tp.recording())
 			for _, got := range v.Claims {
@@ -257,46 +257,46 @@ func TestAnIstiodThatIsNotAsPredictedBreaksOneClaim(t *testing.T) {
 }
 
 // For a 600m limit the Go runtime sets GOMAXPROCS to 2, where the chart sets 1.
-func TestLeftToGosRuntimeThereAreTwoProcessors(t *testing.T) {
+func TestGoRuntimeSetsTwoProcs(t *testing.T) {
 	t.Parallel()
-	tp := honest()
+	tp := typicalRun()
 	tp.procs, tp.rate = 2, 40*time.Millisecond
-	v := verdict(t, params(func(p *istiodthrottle.Params) { p.Procs = istiodthrottle.Runtime }), tp.recording())
+	v := verdict(t, params(func(p *istiodthrottle.Params) { p.Procs = istiodthrottle.ProcsFromRuntime }), tp.recording())
 	if v.Outcome != judge.Pass {
 		t.Errorf("%s: %q", v.Outcome, v.Reasons)
 	}
 }
 
-func TestWhatIsNotKnownIsInconclusive(t *testing.T) {
+func TestMissingDataIsInconclusive(t *testing.T) {
 	t.Parallel()
-	without := func(series string) func(facts []recording.Fact) []recording.Fact {
-		return func(facts []recording.Fact) []recording.Fact {
-			return slices.DeleteFunc(facts, func(f recording.Fact) bool { return f.Sample != nil && f.Sample.Series == series })
+	without := func(series string) func(facts []recording.Record) []recording.Record {
+		return func(facts []recording.Record) []recording.Record {
+			return slices.DeleteFunc(facts, func(f recording.Record) bool { return f.Sample != nil && f.Sample.Series == series })
 		}
 	}
 	for name, c := range map[string]struct {
-		change func(facts []recording.Fact) []recording.Fact
+		change func(facts []recording.Record) []recording.Record
 		claim  string
 	}{
 		"the machine's CPUs":  {without(recording.MachineCPUs), "throttled"},
 		"GOMAXPROCS":          {without("go_sched_gomaxprocs_threads"), "gomaxprocs"},
 		"the kernel's counts": {without(recording.CPUPeriods), "in-force"},
-		"whose counts they are": {func(facts []recording.Fact) []recording.Fact {
-			tp := &tape{facts: facts}
+		"whose counts they are": {func(facts []recording.Record) []recording.Record {
+			tp := &fakeRun{facts: facts}
 			tp.cpu(40*time.Second+readingsEvery/2, counts{})
 			return tp.facts
 		}, "capped"},
-		"when the proxies were admitted": {func(facts []recording.Fact) []recording.Fact {
-			return append(facts, recording.Fact{T: int64(10 * time.Second), Late: &recording.Late{Sampler: recording.FleetSampler, ByNS: int64(time.Second)}})
+		"when the proxies were admitted": {func(facts []recording.Record) []recording.Record {
+			return append(facts, recording.Record{T: int64(10 * time.Second), Late: &recording.LateTick{Sampler: recording.FleetSampler, ByNS: int64(time.Second)}})
 		}, "admissions"},
-		"whether all were admitted": {func(facts []recording.Fact) []recording.Fact {
-			return slices.DeleteFunc(facts, func(f recording.Fact) bool { return f.Connection != nil && f.Connection.Proxy == "p000" })
+		"whether all were admitted": {func(facts []recording.Record) []recording.Record {
+			return slices.DeleteFunc(facts, func(f recording.Record) bool { return f.Connection != nil && f.Connection.Proxy == "p000" })
 		}, "admissions"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			facts := c.change(honest().recording())
-			slices.SortStableFunc(facts, func(a, b recording.Fact) int { return int(a.T - b.T) })
+			facts := c.change(typicalRun().recording())
+			slices.SortStableFunc(facts, func(a, b recording.Record) int { return int(a.T - b.T) })
 			v := verdict(t, params(func(*istiodthrottle.Params) {}), facts)
 			if got := claim(t, v, c.claim); got.Status != judge.Inconclusive || v.Outcome != judge.Undecided {
 				t.Errorf("claim %s is %s (%s): %q", c.claim, got.Status, got.Why, v.Reasons)

@@ -17,11 +17,11 @@ import (
 )
 
 // finalWait is how long the script waits for the last push.
-const rest = 2 * time.Second
+const finalWait = 2 * time.Second
 
 // Script starts one istiod with a CPU limit, connects all proxies at once, waits, and then changes
 // a ServiceEntry repeatedly.
-func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error {
+func (Scenario) Script(ctx context.Context, params any, st *driver.Driver) error {
 	p := params.(*Params)
 	cp := st.ControlPlane
 	for _, step := range []struct {
@@ -31,13 +31,13 @@ func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error 
 		{connections.StepDeploy, func(ctx context.Context) error { return cp.Deploy(ctx, p.istiod()) }},
 		{StepServices, func(ctx context.Context) error { return p.write(ctx, st) }},
 		{connections.StepConnect, func(ctx context.Context) error {
-			return cp.Connect(ctx, driver.Fleet{Proxies: p.Connections, Together: true})
+			return cp.Connect(ctx, driver.ProxyConfig{Proxies: p.Connections, StartTogether: true})
 		}},
-		{StepQuiet, func(ctx context.Context) error { return st.Pass(ctx, p.Quiet.Std()) }},
+		{StepQuiet, func(ctx context.Context) error { return st.Sleep(ctx, p.Quiet.Std()) }},
 		{StepPush, func(ctx context.Context) error { return p.push(ctx, st) }},
-		{StepRest, func(ctx context.Context) error { return st.Pass(ctx, rest) }},
+		{StepRest, func(ctx context.Context) error { return st.Sleep(ctx, finalWait) }},
 	} {
-		if err := st.Step(ctx, step.name, step.do); err != nil {
+		if err := st.RunStep(ctx, step.name, step.do); err != nil {
 			return err
 		}
 	}
@@ -45,7 +45,7 @@ func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error 
 }
 
 // write creates the ServiceEntries.
-func (p *Params) write(ctx context.Context, st *driver.Stage) error {
+func (p *Params) write(ctx context.Context, st *driver.Driver) error {
 	for i := range p.Services {
 		service, err := newService(st.Namespace, i)
 		if err != nil {
@@ -63,13 +63,13 @@ func (p *Params) changes() int { return int(p.Push.Std() / p.Every.Std()) }
 
 // push changes the first ServiceEntry on a fixed schedule, regardless of how long each change
 // takes.
-func (p *Params) push(ctx context.Context, st *driver.Stage) error {
+func (p *Params) push(ctx context.Context, st *driver.Driver) error {
 	service, err := newService(st.Namespace, 0)
 	if err != nil {
 		return err
 	}
 	begin := st.Clock.Now()
-	until := func(d time.Duration) error { return st.Pass(ctx, d-st.Clock.Since(begin)) }
+	until := func(d time.Duration) error { return st.Sleep(ctx, d-st.Clock.Since(begin)) }
 	for i := range p.changes() {
 		if err := until(time.Duration(i) * p.Every.Std()); err != nil {
 			return err

@@ -12,7 +12,7 @@ import (
 )
 
 // measured returns the names of the histogram series that the results table needs.
-func (k key) measured() []string {
+func (k claimBuilder) measured() []string {
 	var out []string
 	for _, h := range []histogram{convergence(), listeners()} {
 		out = append(out, h.sum(), h.count())
@@ -26,38 +26,38 @@ func (k key) measured() []string {
 // row is one measurement in the results table.
 type row struct {
 	name  string
-	value func(m *measures) (string, error)
+	value func(m *stepData) (string, error)
 }
 
 // stepData holds the samples of one script step.
-type measures struct {
+type stepData struct {
 	set     *series.Set
 	in      series.Interval
-	rs      []reading
-	all     cpumodel.Count
-	account cpumodel.Account
+	rs      []cpuSample
+	all     cpumodel.CPUStats
+	account cpumodel.Cgroup
 }
 
 // table returns the measurements of the quiet and push steps.
-func (k key) table(set *series.Set, account cpumodel.Account) (*judge.Table, error) {
+func (k claimBuilder) table(set *series.Set, account cpumodel.Cgroup) (*judge.Table, error) {
 	t := &judge.Table{Title: fmt.Sprintf("what istiod used of its limit of %s on %d CPUs", account.Limit, account.CPUs), Head: []string{"what", StepQuiet, StepPush}}
 	rows := append(useRows(), append(throttleRows(), k.pushRows()...)...)
 	for _, r := range rows {
 		t.Rows = append(t.Rows, []string{r.name})
 	}
 	for _, step := range t.Head[1:] {
-		m := &measures{set: set, account: account}
+		m := &stepData{set: set, account: account}
 		var ok bool
 		if m.in, ok = set.Resolve(series.Window{From: step, To: step}); !ok {
 			return nil, nil
 		}
 		why := ""
 		var err error
-		if m.rs, why, err = readings(set, m.in); err != nil {
+		if m.rs, why, err = readCPUSamples(set, m.in); err != nil {
 			return nil, err
 		}
 		if why == "" {
-			m.all = whole(m.rs)
+			m.all = totalCount(m.rs)
 		}
 		for i, r := range rows {
 			text := "-"
@@ -72,51 +72,51 @@ func (k key) table(set *series.Set, account cpumodel.Account) (*judge.Table, err
 	return t, nil
 }
 
-func plain(f func(m *measures) string) func(m *measures) (string, error) {
-	return func(m *measures) (string, error) { return f(m), nil }
+func plain(f func(m *stepData) string) func(m *stepData) (string, error) {
+	return func(m *stepData) (string, error) { return f(m), nil }
 }
 
 func useRows() []row {
 	return []row{
-		{"seconds", plain(func(m *measures) string { return fmt.Sprintf("%.1f", m.all.Span.Seconds()) })},
-		{"cores used, mean", plain(func(m *measures) string { return fmt.Sprintf("%.3f", m.rate(m.all)) })},
-		{"of the limit, mean", plain(func(m *measures) string { return fmt.Sprintf("%.0f %%", 100*m.rate(m.all)/m.account.Limit.Cores()) })},
-		{"cores used, most in a second", plain(func(m *measures) string { return m.most(time.Second) })},
-		{"cores used, most in 100 ms", plain(func(m *measures) string { return m.most(cpumodel.Period - cpumodel.Tick) })},
+		{"seconds", plain(func(m *stepData) string { return fmt.Sprintf("%.1f", m.all.Span.Seconds()) })},
+		{"cores used, mean", plain(func(m *stepData) string { return fmt.Sprintf("%.3f", m.rate(m.all)) })},
+		{"of the limit, mean", plain(func(m *stepData) string { return fmt.Sprintf("%.0f %%", 100*m.rate(m.all)/m.account.Limit.Cores()) })},
+		{"cores used, most in a second", plain(func(m *stepData) string { return m.peakRate(time.Second) })},
+		{"cores used, most in 100 ms", plain(func(m *stepData) string { return m.peakRate(cpumodel.Period - cpumodel.Tick) })},
 	}
 }
 
-func (m *measures) rate(c cpumodel.Count) float64 { return c.Use.Seconds() / c.Span.Seconds() }
+func (m *stepData) rate(c cpumodel.CPUStats) float64 { return c.Use.Seconds() / c.Span.Seconds() }
 
 // peakRate returns the highest CPU use, in cores, over spans of about the given length. It returns
 // "-" if the samples are too far apart.
-func (m *measures) most(least time.Duration) string {
-	most, n := 0.0, 0
-	for _, s := range stretches(m.rs, least) {
-		if c := between(s[0], s[1]); c.Span < least*3/2 {
-			most, n = max(most, m.rate(c)), n+1
+func (m *stepData) peakRate(minimum time.Duration) string {
+	maximum, n := 0.0, 0
+	for _, s := range splitSpans(m.rs, minimum) {
+		if c := between(s[0], s[1]); c.Span < minimum*3/2 {
+			maximum, n = max(maximum, m.rate(c)), n+1
 		}
 	}
 	if n == 0 {
 		return "-"
 	}
-	return fmt.Sprintf("%.3f", most)
+	return fmt.Sprintf("%.3f", maximum)
 }
 
 func throttleRows() []row {
 	return []row{
-		{"periods counted in a second, of 10", plain(func(m *measures) string { return fmt.Sprintf("%.1f", float64(m.all.Periods)/m.all.Span.Seconds()) })},
-		{"of those, throttled", plain(func(m *measures) string { return fmt.Sprintf("%.1f %%", percent(m.all.Throttled, m.all.Periods)) })},
-		{"of all periods there were, throttled", plain(func(m *measures) string {
+		{"periods counted in a second, of 10", plain(func(m *stepData) string { return fmt.Sprintf("%.1f", float64(m.all.Periods)/m.all.Span.Seconds()) })},
+		{"of those, throttled", plain(func(m *stepData) string { return fmt.Sprintf("%.1f %%", percent(m.all.Throttled, m.all.Periods)) })},
+		{"of all periods there were, throttled", plain(func(m *stepData) string {
 			return fmt.Sprintf("%.1f %%", 100*float64(m.all.Throttled)/(m.all.Span.Seconds()/cpumodel.Period.Seconds()))
 		})},
-		{"throttled, by use and time lost", plain(func(m *measures) string {
-			return fmt.Sprintf("%.1f to %.1f %%", percent(m.account.Least(m.all), m.all.Periods), percent(m.account.Most(m.all), m.all.Periods))
+		{"throttled, by use and time lost", plain(func(m *stepData) string {
+			return fmt.Sprintf("%.1f to %.1f %%", percent(m.account.MinThrottled(m.all), m.all.Periods), percent(m.account.MaxThrottled(m.all), m.all.Periods))
 		})},
-		{"time lost, in a second", plain(func(m *measures) string {
+		{"time lost, in a second", plain(func(m *stepData) string {
 			return fmt.Sprintf("%.0f ms", 1000*m.all.Lost.Seconds()/m.all.Span.Seconds())
 		})},
-		{"time lost, in a throttled period", plain(func(m *measures) string {
+		{"time lost, in a throttled period", plain(func(m *stepData) string {
 			if m.all.Throttled == 0 {
 				return "-"
 			}
@@ -125,17 +125,17 @@ func throttleRows() []row {
 	}
 }
 
-func (k key) pushRows() []row {
+func (k claimBuilder) pushRows() []row {
 	of := func(h histogram, what string) []row {
 		return []row{
-			{what + ", mean", func(m *measures) (string, error) { return h.mean(m.set, m.in) }},
-			{what + ", 99 %", func(m *measures) (string, error) {
+			{what + ", mean", func(m *stepData) (string, error) { return h.mean(m.set, m.in) }},
+			{what + ", 99 %", func(m *stepData) (string, error) {
 				text, _, err := h.quantile(m.set, m.in, 0.99)
 				return text, err
 			}},
 		}
 	}
-	return append(append([]row{{"pushes to all proxies", func(m *measures) (string, error) {
+	return append(append([]row{{"pushes to all proxies", func(m *stepData) (string, error) {
 		_, n, err := convergence().quantile(m.set, m.in, 0.99)
 		return fmt.Sprintf("%.1f", n/float64(k.params.Connections)), err
 	}}}, of(convergence(), "from a push's begin until a proxy has it")...), of(listeners(), "making a proxy's listeners and sending them")...)
@@ -143,16 +143,16 @@ func (k key) pushRows() []row {
 
 // tables returns the prediction's explanatory tables.
 func (p *Params) tables() []judge.Table {
-	return []judge.Table{p.limits(), p.bursts(), p.compatible()}
+	return []judge.Table{p.limitsTable(), p.burstsTable(), p.maxThrottlingTable()}
 }
 
 // limitsTable shows istiod's derived settings for this CPU limit and for 600m, 1 and 2 cores.
-func (p *Params) limits() judge.Table {
+func (p *Params) limitsTable() judge.Table {
 	t := judge.Table{Title: "what a limit makes of istiod", Head: []string{"limits.cpu", "in 100 ms", "GOMAXPROCS by the chart", "by Go, if the chart did not", "PushThrottle", "streams a second"}}
 	for _, l := range sorted(p.CPU, 600, cpumodel.Core, 2*cpumodel.Core) {
 		n := l.ChartProcs()
 		t.Rows = append(t.Rows, []string{
-			l.String(), l.Quota().String(), fmt.Sprint(n), fmt.Sprint(l.RuntimeProcs(mostCPUs)), fmt.Sprint(connmodel.PushThrottle(n)), fmt.Sprint(connmodel.RequestLimit(n)),
+			l.String(), l.Quota().String(), fmt.Sprint(n), fmt.Sprint(l.RuntimeProcs(maxCPUs)), fmt.Sprint(connmodel.PushThrottle(n)), fmt.Sprint(connmodel.RequestLimit(n)),
 		})
 	}
 	return t
@@ -165,8 +165,8 @@ func sorted(limits ...cpumodel.Limit) []cpumodel.Limit {
 }
 
 // burstsTable shows how one push per second is throttled, for several CPU costs per push.
-func (p *Params) bursts() judge.Table {
-	n := p.procs(mostCPUs)
+func (p *Params) burstsTable() judge.Table {
+	n := p.procs(maxCPUs)
 	t := judge.Table{
 		Title: fmt.Sprintf("one push a second at a limit of %s with GOMAXPROCS %d, if nothing else runs", p.CPU, n),
 		Head:  []string{"costs", "use, mean", "of the limit", "takes", "throttled periods of ten"},
@@ -183,7 +183,7 @@ func (p *Params) bursts() judge.Table {
 
 // maxThrottlingTable shows the maximum share of throttled periods by mean CPU use and machine size,
 // over a long time in which every period is active.
-func (p *Params) compatible() judge.Table {
+func (p *Params) maxThrottlingTable() judge.Table {
 	machines := []int{2, 4, 8, 16}
 	t := judge.Table{Title: "the most periods that can be throttled, by use; the least is 0", Head: []string{"of the limit, mean"}}
 	for _, m := range machines {
@@ -191,14 +191,14 @@ func (p *Params) compatible() judge.Table {
 	}
 	const long = time.Hour
 	for _, used := range []float64{0.1, 0.2, 0.29, 0.5, 0.8} {
-		c := cpumodel.Count{Span: long, Use: time.Duration(used * p.CPU.Cores() * float64(long)), Periods: int64(long / cpumodel.Period)}
+		c := cpumodel.CPUStats{Span: long, Use: time.Duration(used * p.CPU.Cores() * float64(long)), Periods: int64(long / cpumodel.Period)}
 		row := []string{fmt.Sprintf("%.0f %%", 100*used)}
 		for _, m := range machines {
-			row = append(row, fmt.Sprintf("%.0f %%", percent(cpumodel.Account{Limit: p.CPU, CPUs: m}.Most(c), c.Periods)))
+			row = append(row, fmt.Sprintf("%.0f %%", percent(cpumodel.Cgroup{Limit: p.CPU, CPUs: m}.MaxThrottled(c), c.Periods)))
 		}
 		t.Rows = append(t.Rows, row)
 	}
 	return t
 }
 
-func admittedOn(p *Params, cpus int) float64 { return connmodel.RequestLimit(p.procs(cpus)) }
+func admissionRateOn(p *Params, cpus int) float64 { return connmodel.RequestLimit(p.procs(cpus)) }

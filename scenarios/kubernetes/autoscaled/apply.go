@@ -26,7 +26,7 @@ const (
 // ApplyParams holds the parameters of the autoscaled-apply scenario. Replicas is the value in the
 // manifest.
 type ApplyParams struct {
-	workload.OwnDeployment
+	workload.DeploymentSource
 	Replicas    int               `json:"replicas" min:"1" max:"500" doc:"spec.replicas of the manifest"`
 	Field       string            `json:"field" enum:"kept,absent,removed" doc:"whether the manifest has spec.replicas, never had it, or loses it by this apply"`
 	MinReplicas int               `json:"minReplicas" min:"1" max:"500" doc:"least replicas of the autoscaler"`
@@ -60,50 +60,50 @@ func (ApplyScenario) Defaults() any {
 func (ApplyScenario) Check(params any, _ map[string]string) error {
 	p := params.(*ApplyParams)
 	if p.MinReplicas > p.MaxReplicas {
-		return scenario.Refuse("minReplicas", "%d is more than the %d of maxReplicas", p.MinReplicas, p.MaxReplicas)
+		return scenario.NewFieldError("minReplicas", "%d is more than the %d of maxReplicas", p.MinReplicas, p.MaxReplicas)
 	}
 	return nil
 }
 
-func (ApplyScenario) Expected(params any) time.Duration {
+func (ApplyScenario) ExpectedDuration(params any) time.Duration {
 	p := params.(*ApplyParams)
 	rules, _ := hpa.RulesFor("newest")
-	return 15*time.Second + time.Duration(len(p.sizes(rules)))*autoscaling.SyncPeriod + p.Quiet.Std()
+	return 15*time.Second + time.Duration(len(p.replicaSequence(rules)))*autoscaling.SyncPeriod + p.Quiet.Std()
 }
 
 // deployment returns the Deployment as it is before the apply.
-func (p *ApplyParams) deployment() workload.Deployment {
+func (p *ApplyParams) deployment() workload.DeploymentParams {
 	d := workload.DefaultDeployment(p.MaxReplicas)
-	d.OwnDeployment = p.OwnDeployment
+	d.DeploymentSource = p.DeploymentSource
 	return d
 }
 
 // Script waits for the HPA to stabilize, applies v2, and waits until all replicas are back.
-func (s ApplyScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
+func (s ApplyScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
 	p := params.(*ApplyParams)
-	w := workload.Script{Deployment: p.deployment(), Stage: st}
-	limit := 2*s.Expected(p) + workload.ControlLimit
-	return autoscaling.Readings{Stage: st}.During(ctx, 100*p.MaxReplicas, func(ctx context.Context) error {
-		return workload.InOrder(ctx,
+	w := workload.DeploymentScript{Deployment: p.deployment(), Driver: st}
+	limit := 2*s.ExpectedDuration(p) + workload.ControllerTimeout
+	return autoscaling.ExternalMetricsStub{Driver: st}.RunWith(ctx, 100*p.MaxReplicas, func(ctx context.Context) error {
+		return workload.RunInOrder(ctx,
 			func(ctx context.Context) error { return w.Deploy(ctx, workload.V1) },
-			w.Step("autoscale", func(ctx context.Context) error { return p.autoscale(ctx, st) }),
+			w.Step("autoscale", func(ctx context.Context) error { return p.createHPA(ctx, st) }),
 			w.Step(workload.StepUpdate, func(ctx context.Context) error {
-				st.Readiness.Open(workload.V2)
+				st.Readiness.ReadyImmediately(workload.V2)
 				return w.Patch(ctx, p.patch())
 			}),
 			w.Step(workload.StepSettle, func(ctx context.Context) error {
-				back := st.Until(ctx, "all replicas", workload.Deployments, limit, func(v *series.View) bool {
-					return workload.Complete(v, workload.V2) && v.Status.Replicas == p.MaxReplicas
+				back := st.WaitFor(ctx, "all replicas", workload.Deployments, limit, func(v *series.View) bool {
+					return workload.IsRolloutComplete(v, workload.V2) && v.Status.Replicas == p.MaxReplicas
 				})
-				return cmp.Or(back, w.Settle(ctx, workload.V2, limit))
+				return cmp.Or(back, w.WaitSettled(ctx, workload.V2, limit))
 			}),
 			func(ctx context.Context) error { return w.Finish(ctx, p.Quiet.Std()) },
 		)
 	})
 }
 
-func (p *ApplyParams) autoscale(ctx context.Context, st *driver.Stage) error {
-	hpa, err := autoscaling.Autoscaler("rollback/autoscaler.yaml", st.Namespace, p.MinReplicas, p.MaxReplicas)
+func (p *ApplyParams) createHPA(ctx context.Context, st *driver.Driver) error {
+	hpa, err := autoscaling.NewHPA("rollback/autoscaler.yaml", st.Namespace, p.MinReplicas, p.MaxReplicas)
 	if err != nil {
 		return err
 	}
@@ -111,7 +111,7 @@ func (p *ApplyParams) autoscale(ctx context.Context, st *driver.Stage) error {
 	if err := st.Client.Create(ctx, hpa); err != nil {
 		return fmt.Errorf("creating the autoscaler: %w", err)
 	}
-	return st.Until(ctx, "an autoscaler at rest", autoscaling.Autoscalers, autoscaling.Limit, autoscaling.Rests(p.MaxReplicas))
+	return st.WaitFor(ctx, "an autoscaler at rest", autoscaling.HPAs, autoscaling.DiscoveryTimeout, autoscaling.IsStableAt(p.MaxReplicas))
 }
 
 // patch returns what the three-way merge of kubectl apply or Helm would send: the fields that

@@ -14,23 +14,23 @@ import (
 // OverloadGuard names the guard on load per pod, and its series. Its default limit is the same as
 // for Rollouts.
 const (
-	Overload      = "overload"
-	usualOverload = 1.5
+	OverloadGuard        = "overload"
+	defaultOverloadLimit = 1.5
 )
 
 // Guards describes the overload guard.
 func (ApplyScenario) Guards() map[string]string {
-	return map[string]string{Overload: "load on each pod that is wanted, in units of what it is to carry; by default 1.5"}
+	return map[string]string{OverloadGuard: "load on each pod that is wanted, in units of what it is to carry; by default 1.5"}
 }
 
 // replicaSequence returns the predicted values of spec.replicas. If the field is removed, the API
 // server defaults it to 1.
-func (p *ApplyParams) sizes(rules hpa.Rules) []int {
-	a := rules.New(hpa.Bounds{Min: p.MinReplicas, Max: p.MaxReplicas}, hpa.Usage{}, p.MaxReplicas)
+func (p *ApplyParams) replicaSequence(rules hpa.Rules) []int {
+	a := rules.NewAutoscaler(hpa.Bounds{Min: p.MinReplicas, Max: p.MaxReplicas}, hpa.Usage{}, p.MaxReplicas)
 	a.Current = map[string]int{ReplicasKept: p.Replicas, ReplicasAbsent: p.MaxReplicas, ReplicasRemoved: 1}[p.Field]
 	out := []int{p.MaxReplicas, a.Current}
 	for a.Current != p.MaxReplicas { // the HPA remembers that it recommended maxReplicas
-		a = a.SyncExternal(autoscaling.External(100*p.MaxReplicas), a.Current)
+		a = a.SyncExternal(autoscaling.ExternalLoad(100*p.MaxReplicas), a.Current)
 		out = append(out, a.Current)
 	}
 	return slices.Compact(out)
@@ -43,26 +43,26 @@ func (s ApplyScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 		return judge.Prediction{}, err
 	}
 	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(in.Versions))
-	k, d := autoscaling.Key{Rules: rules}, workload.NewKey(p.deployment(), in, workload.V1, workload.V2)
-	sizes, drilled := p.sizes(rules), series.Window{From: workload.StepUpdate, To: workload.StepQuiet}
+	k, d := autoscaling.ClaimBuilder{Rules: rules}, workload.NewClaimBuilder(p.deployment(), in, workload.V1, workload.V2)
+	sizes, window := p.replicaSequence(rules), series.Window{From: workload.StepUpdate, To: workload.StepQuiet}
 	load := func(replicas []float64) float64 { return float64(p.MaxReplicas) / max(1, replicas[0]) }
 
-	out := d.Prediction()
+	out := d.BasePrediction()
 	out.Model += ", autoscaler " + rules.Tag()
 	out.Notes = append(out.Notes, "the external metrics API is a stub: the script writes a load that needs all replicas")
-	out.Definitions = append(append(out.Definitions, autoscaling.Definitions(autoscaling.Counted)...), series.Definition{
-		Name: Overload, Unit: "x", Doc: "load on each pod, in units of its fair share", Derive: &series.Derived{Inputs: []string{workload.Replicas}, Value: load},
+	out.Definitions = append(append(out.Definitions, autoscaling.Definitions(autoscaling.HeartbeatValue)...), series.Definition{
+		Name: OverloadGuard, Unit: "x", Doc: "load on each pod, in units of its fair share", Derive: &series.Derived{Inputs: []string{workload.Replicas}, Value: load},
 	})
 	out.Claims = append(out.Claims, judge.Claim{
 		ID: "replicas", Sentence: "spec.replicas takes exactly these values: the manifest's, and then one for each look of the autoscaler",
-		Basis: k.Basis(hpa.RuleBase, hpa.RuleExternal, hpa.RuleStabilized, hpa.RuleBounds),
-		Check: judge.Sequence{Of: workload.Replicas, Want: judge.Numbers(sizes...), Window: drilled},
+		Basis: k.SourceRefs(hpa.RuleBase, hpa.RuleExternal, hpa.RuleStabilized, hpa.RuleBounds),
+		Check: judge.Sequence{Of: workload.Replicas, Want: judge.Numbers(sizes...), Window: window},
 	})
-	out.Claims = append(out.Claims, d.Ended(workload.V2, p.MaxReplicas, 2, drilled)...)
-	out.Claims = append(out.Claims, k.Stays(workload.Replicas, p.Quiet.Std(), series.Window{From: workload.StepQuiet, To: workload.StepQuiet}), d.Still(p.Quiet.Std()))
+	out.Claims = append(out.Claims, d.FinalStateClaims(workload.V2, p.MaxReplicas, 2, window)...)
+	out.Claims = append(out.Claims, k.SteadyStateClaim(workload.Replicas, p.Quiet.Std(), series.Window{From: workload.StepQuiet, To: workload.StepQuiet}), d.SteadyStateClaim(p.Quiet.Std()))
 	out.Guards = []judge.Guard{{
-		ID: Overload, Sentence: s.Guards()[Overload], Basis: []string{"maxReplicas / spec.replicas"}, Series: Overload, Window: drilled,
-		Limit: judge.LimitOf(in.Guards, Overload, usualOverload), Expected: new(load([]float64{float64(slices.Min(sizes))})),
+		ID: OverloadGuard, Sentence: s.Guards()[OverloadGuard], Basis: []string{"maxReplicas / spec.replicas"}, Series: OverloadGuard, Window: window,
+		Limit: judge.LimitOf(in.Guards, OverloadGuard, defaultOverloadLimit), Expected: new(load([]float64{float64(slices.Min(sizes))})),
 	}}
 	out.Chart.Panels = slices.Insert(out.Chart.Panels, 0, judge.Panel{Title: "replicas", Unit: "pods", Lines: []judge.Line{{Series: workload.Replicas, Label: "spec.replicas"}}})
 	return out, nil

@@ -12,7 +12,7 @@ import (
 
 // UpdateParams holds the parameters of the autoscaled-update scenario.
 type UpdateParams struct {
-	workload.Deployment
+	workload.DeploymentParams
 	MinReplicas int               `json:"minReplicas" min:"1" max:"100" doc:"least replicas of the autoscaler"`
 	MaxReplicas int               `json:"maxReplicas" min:"1" max:"100" doc:"most replicas of the autoscaler"`
 	Usage       int               `json:"usage" min:"1" max:"1000" doc:"what each pod uses, always, in percent of the autoscaler's target"`
@@ -25,9 +25,9 @@ type UpdateParams struct {
 type UpdateScenario struct{}
 
 var (
-	_ scenario.Scenario   = UpdateScenario{}
-	_ scenario.Exclusive  = UpdateScenario{}
-	_ scenario.GuardNames = UpdateScenario{}
+	_ scenario.Scenario      = UpdateScenario{}
+	_ scenario.Exclusive     = UpdateScenario{}
+	_ scenario.GuardProvider = UpdateScenario{}
 )
 
 func (UpdateScenario) Name() string { return "autoscaled-update" }
@@ -47,56 +47,56 @@ func (UpdateScenario) Exclusive(any) bool { return true }
 
 func (UpdateScenario) Defaults() any {
 	return &UpdateParams{
-		Deployment: workload.DefaultDeployment(8), MinReplicas: 1, MaxReplicas: 20, Usage: 100,
+		DeploymentParams: workload.DefaultDeployment(8), MinReplicas: 1, MaxReplicas: 20, Usage: 100,
 		Startup: scenario.Duration(8 * time.Second), Quiet: scenario.Duration(12 * time.Second),
 	}
 }
 
 func (s UpdateScenario) Check(params any, _ map[string]string) error {
 	p := params.(*UpdateParams)
-	if err := p.Deployment.Check(); err != nil {
+	if err := p.DeploymentParams.Check(); err != nil {
 		return err
 	}
 	if p.Strategy == workload.Recreate {
-		return scenario.Refuse("strategy", "%q has no surge, expected %s", p.Strategy, workload.RollingUpdate)
+		return scenario.NewFieldError("strategy", "%q has no surge, expected %s", p.Strategy, workload.RollingUpdate)
 	}
 	if p.Replicas < p.MinReplicas || p.Replicas > p.MaxReplicas {
-		return scenario.Refuse("replicas", "%d is outside the autoscaler's bounds, expected %d to %d", p.Replicas, p.MinReplicas, p.MaxReplicas)
+		return scenario.NewFieldError("replicas", "%d is outside the autoscaler's bounds, expected %d to %d", p.Replicas, p.MinReplicas, p.MaxReplicas)
 	}
-	if least, _ := p.Fences(); least == 0 {
-		return scenario.Refuse("maxUnavailable", "with no pod left there is no metric, expected at least one pod that stays")
+	if lower, _ := p.PodBounds(); lower == 0 {
+		return scenario.NewFieldError("maxUnavailable", "with no pod left there is no metric, expected at least one pod that stays")
 	}
-	if p.Startup.Std() < autoscaling.AtMost {
-		return scenario.Refuse("startup", "%s may be over before the autoscaler looks, expected at least %s", p.Startup, autoscaling.AtMost)
+	if p.Startup.Std() < autoscaling.MaxSyncInterval {
+		return scenario.NewFieldError("startup", "%s may be over before the autoscaler looks, expected at least %s", p.Startup, autoscaling.MaxSyncInterval)
 	}
-	if d := s.Expected(p); d > hpa.Stabilization-time.Minute {
-		return scenario.Refuse("startup", "the run would take %s: after %s the autoscaler forgets what it proposed", d.Round(time.Second), hpa.Stabilization)
+	if d := s.ExpectedDuration(p); d > hpa.StabilizationWindow-time.Minute {
+		return scenario.NewFieldError("startup", "the run would take %s: after %s the autoscaler forgets what it proposed", d.Round(time.Second), hpa.StabilizationWindow)
 	}
 	return nil
 }
 
 // newestRules are used where the Kubernetes version does not matter.
-var newest, _ = hpa.RulesFor("newest")
+var newestRules, _ = hpa.RulesFor("newest")
 
 // ExpectedDuration estimates the run time from the replica counts that the newest rules predict.
-func (UpdateScenario) Expected(params any) time.Duration {
+func (UpdateScenario) ExpectedDuration(params any) time.Duration {
 	p := params.(*UpdateParams)
 	each := p.Startup.Std() + time.Duration(p.MinReadySeconds)*time.Second + time.Second
-	sizes := p.sizes(newest)
-	return 10*time.Second + time.Duration(len(sizes.before))*autoscaling.SyncPeriod + time.Duration(p.waves(sizes.during.Greatest()))*each + p.Quiet.Std()
+	sizes := p.sizes(newestRules)
+	return 10*time.Second + time.Duration(len(sizes.before))*autoscaling.SyncPeriod + time.Duration(p.batchCount(sizes.during.MaxSize()))*each + p.Quiet.Std()
 }
 
 // batchCount returns how many successive batches of new pods the update needs.
-func (p *UpdateParams) waves(replicas int) int {
-	d := p.at(replicas)
-	least, most := d.Fences()
-	lot := max(1, most-least)
+func (p *UpdateParams) batchCount(replicas int) int {
+	d := p.withReplicas(replicas)
+	lower, upper := d.PodBounds()
+	lot := max(1, upper-lower)
 	return (replicas + lot - 1) / lot
 }
 
 // withReplicas returns the Deployment's parameters with a different replica count.
-func (p *UpdateParams) at(replicas int) workload.Deployment {
-	d := p.Deployment
+func (p *UpdateParams) withReplicas(replicas int) workload.DeploymentParams {
+	d := p.DeploymentParams
 	d.Replicas = replicas
 	return d
 }

@@ -10,23 +10,23 @@ import (
 // rescaleChecker checks each change of spec.replicas against the running and pending pod counts. A
 // sync reads the pods before it writes the size, so the size may be based on any state since the
 // previous change.
-type walk struct {
+type rescaleChecker struct {
 	autoscaler hpa.Autoscaler
-	seen       map[[2]int]bool // running and pending counts since the last change
+	podCounts  map[[2]int]bool // running and pending counts since the last change
 }
 
-func (w *walk) next(state []series.Value) error {
+func (w *rescaleChecker) next(state []series.Value) error {
 	size, found := int(state[0].Num), [2]int{int(state[1].Num), int(state[2].Num)}
-	if w.seen == nil {
-		w.autoscaler, w.seen = w.autoscaler.At(size), map[[2]int]bool{}
+	if w.podCounts == nil {
+		w.autoscaler, w.podCounts = w.autoscaler.WithSize(size), map[[2]int]bool{}
 	}
-	w.seen[found] = true
+	w.podCounts[found] = true
 	if size == w.autoscaler.Current {
 		return nil
 	}
-	for pods := range w.seen {
+	for pods := range w.podCounts {
 		if reached, ok := w.autoscaler.Reaches(size, pods[0], pods[1]); ok {
-			w.autoscaler, w.seen = reached, map[[2]int]bool{found: true}
+			w.autoscaler, w.podCounts = reached, map[[2]int]bool{found: true}
 			return nil
 		}
 	}

@@ -16,28 +16,28 @@ import (
 
 // heartbeatInterval is how often the heartbeat counters increase. It is shorter than the HPA sync
 // period.
-const refresh = 2 * time.Second
+const heartbeatInterval = 2 * time.Second
 
 // podMetricsWriter writes a PodMetrics object for every running pod, ready or not, as
 // metrics-server does.
-type meter struct {
-	st    *driver.Stage
-	usage int // memory per pod, in Mi
-	pulse int
+type podMetricsWriter struct {
+	st        *driver.Driver
+	usage     int // memory per pod, in Mi
+	heartbeat int
 
 	mu       sync.Mutex
 	measured map[string]bool // pods that have a PodMetrics object
 }
 
 // run keeps the PodMetrics objects in sync with the pods until ctx ends.
-func (m *meter) run(ctx context.Context) error {
-	list, changed, err := driver.InformerPods{Client: m.st.Kube, Namespace: m.st.Namespace}.Pods(ctx)
+func (m *podMetricsWriter) run(ctx context.Context) error {
+	list, changed, err := driver.PodInformer{Client: m.st.Kube, Namespace: m.st.Namespace}.Pods(ctx)
 	if err != nil {
 		return fmt.Errorf("watching the pods to measure: %w", err)
 	}
-	tick := m.st.Clock.After(refresh)
+	tick := m.st.Clock.After(heartbeatInterval)
 	for {
-		if err := m.follow(ctx, list()); err != nil && ctx.Err() == nil {
+		if err := m.syncObjects(ctx, list()); err != nil && ctx.Err() == nil {
 			return fmt.Errorf("writing metrics: %w", err)
 		}
 		select {
@@ -45,8 +45,8 @@ func (m *meter) run(ctx context.Context) error {
 			return nil
 		case <-changed:
 		case <-tick:
-			tick = m.st.Clock.After(refresh)
-			if err := m.advance(ctx, list()); err != nil && ctx.Err() == nil {
+			tick = m.st.Clock.After(heartbeatInterval)
+			if err := m.incrementHeartbeat(ctx, list()); err != nil && ctx.Err() == nil {
 				return fmt.Errorf("writing metrics: %w", err)
 			}
 		}
@@ -54,7 +54,7 @@ func (m *meter) run(ctx context.Context) error {
 }
 
 // syncObjects creates metrics for new pods and deletes those of pods that are gone.
-func (m *meter) follow(ctx context.Context, pods []*corev1.Pod) error {
+func (m *podMetricsWriter) syncObjects(ctx context.Context, pods []*corev1.Pod) error {
 	gone := m.names()
 	for _, pod := range pods {
 		delete(gone, pod.Name)
@@ -64,20 +64,20 @@ func (m *meter) follow(ctx context.Context, pods []*corev1.Pod) error {
 		if err := m.st.Client.Create(ctx, m.object(pod)); err != nil {
 			return err
 		}
-		m.note(pod.Name, true)
+		m.setMeasured(pod.Name, true)
 	}
 	for name := range gone {
-		if err := m.st.Client.Delete(ctx, autoscaling.PodMetrics.Reading(m.st.Namespace, name)); client.IgnoreNotFound(err) != nil {
+		if err := m.st.Client.Delete(ctx, autoscaling.PodMetrics.NewObject(m.st.Namespace, name)); client.IgnoreNotFound(err) != nil {
 			return err
 		}
-		m.note(name, false)
+		m.setMeasured(name, false)
 	}
 	return nil
 }
 
 // incrementHeartbeat increments the heartbeat counter of every pod.
-func (m *meter) advance(ctx context.Context, pods []*corev1.Pod) error {
-	m.pulse++
+func (m *podMetricsWriter) incrementHeartbeat(ctx context.Context, pods []*corev1.Pod) error {
+	m.heartbeat++
 	for _, pod := range pods {
 		if !m.has(pod.Name) {
 			continue
@@ -90,27 +90,27 @@ func (m *meter) advance(ctx context.Context, pods []*corev1.Pod) error {
 }
 
 // object returns the PodMetrics object for a pod.
-func (m *meter) object(pod *corev1.Pod) *unstructured.Unstructured {
-	return autoscaling.PodReading(pod, m.st.Clock.Now(), map[string]any{memory: fmt.Sprintf("%dMi", m.usage), pulse: fmt.Sprint(m.pulse)})
+func (m *podMetricsWriter) object(pod *corev1.Pod) *unstructured.Unstructured {
+	return autoscaling.NewPodMetrics(pod, m.st.Clock.Now(), map[string]any{memory: fmt.Sprintf("%dMi", m.usage), heartbeatResource: fmt.Sprint(m.heartbeat)})
 }
 
 // waitFor waits until the given number of pods have metrics.
-func (m *meter) waitFor(ctx context.Context, pods int) error {
+func (m *podMetricsWriter) waitFor(ctx context.Context, pods int) error {
 	for len(m.names()) < pods {
-		if err := m.st.Pass(ctx, 50*time.Millisecond); err != nil {
+		if err := m.st.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (m *meter) has(name string) bool {
+func (m *podMetricsWriter) has(name string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.measured[name]
 }
 
-func (m *meter) note(name string, has bool) {
+func (m *podMetricsWriter) setMeasured(name string, has bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if has {
@@ -120,7 +120,7 @@ func (m *meter) note(name string, has bool) {
 	}
 }
 
-func (m *meter) names() map[string]bool {
+func (m *podMetricsWriter) names() map[string]bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	out := map[string]bool{}

@@ -13,16 +13,16 @@ import (
 
 // Step names of the autoscaled-update scenario.
 const (
-	StepMeter     = "stub the metrics API"
-	StepAutoscale = "autoscale"
+	StepStubMetrics = "stub the metrics API"
+	StepAutoscale   = "autoscale"
 )
 
 // Script deploys v1, adds an HPA, waits for it to stabilize, and updates to v2.
-func (s UpdateScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
+func (s UpdateScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
 	p := params.(*UpdateParams)
-	w := workload.Script{Deployment: p.Deployment, Stage: st}
-	m := &meter{st: st, usage: usageMi(p.Usage), measured: map[string]bool{}}
-	limit := 2*s.Expected(params) + workload.ControlLimit
+	w := workload.DeploymentScript{Deployment: p.DeploymentParams, Driver: st}
+	m := &podMetricsWriter{st: st, usage: usageMi(p.Usage), measured: map[string]bool{}}
+	limit := 2*s.ExpectedDuration(params) + workload.ControllerTimeout
 	ctx, stop := context.WithCancelCause(ctx)
 	done := make(chan struct{})
 	defer func() { stop(nil); <-done }()
@@ -35,43 +35,43 @@ func (s UpdateScenario) Script(ctx context.Context, params any, st *driver.Stage
 		}()
 		return nil
 	}
-	if err := w.Step(StepMeter, func(ctx context.Context) error { return autoscaling.PodMetrics.Serve(ctx, st) })(ctx); err != nil {
+	if err := w.Step(StepStubMetrics, func(ctx context.Context) error { return autoscaling.PodMetrics.Install(ctx, st) })(ctx); err != nil {
 		close(done)
 		return err
 	}
-	return workload.InOrder(ctx,
+	return workload.RunInOrder(ctx,
 		start,
 		func(ctx context.Context) error { return w.Deploy(ctx, workload.V1) },
-		w.Step(StepAutoscale, func(ctx context.Context) error { return p.autoscale(ctx, &w, m) }),
+		w.Step(StepAutoscale, func(ctx context.Context) error { return p.createHPA(ctx, &w, m) }),
 		w.Step(workload.StepUpdate, func(ctx context.Context) error {
-			st.Readiness.After(workload.V2, p.Startup.Std())
+			st.Readiness.ReadyAfter(workload.V2, p.Startup.Std())
 			return w.Apply(ctx, workload.V2)
 		}),
-		w.Step(workload.StepSettle, func(ctx context.Context) error { return w.Settle(ctx, workload.V2, limit) }),
+		w.Step(workload.StepSettle, func(ctx context.Context) error { return w.WaitSettled(ctx, workload.V2, limit) }),
 		func(ctx context.Context) error { return w.Finish(ctx, p.Quiet.Std()) },
 	)
 }
 
 // createHPA creates the HPA once every pod has metrics, and waits until it has stabilized at the
 // predicted replica count.
-func (p *UpdateParams) autoscale(ctx context.Context, w *workload.Script, m *meter) error {
+func (p *UpdateParams) createHPA(ctx context.Context, w *workload.DeploymentScript, m *podMetricsWriter) error {
 	if err := m.waitFor(ctx, p.Replicas); err != nil {
 		return err
 	}
-	autoscaler, err := autoscaling.Autoscaler("workload/autoscaler.yaml", w.Stage.Namespace, p.MinReplicas, p.MaxReplicas)
+	autoscaler, err := autoscaling.NewHPA("workload/autoscaler.yaml", w.Driver.Namespace, p.MinReplicas, p.MaxReplicas)
 	if err != nil {
 		return err
 	}
-	if err := w.Stage.Client.Create(ctx, autoscaler); err != nil {
+	if err := w.Driver.Client.Create(ctx, autoscaler); err != nil {
 		return fmt.Errorf("creating the autoscaler: %w", err)
 	}
-	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(w.Stage.Versions))
-	rest := p.sizes(rules).rest.Current
-	if err := w.Stage.Until(ctx, fmt.Sprintf("an autoscaler that wants %d pods", rest), autoscaling.Autoscalers, workload.SetUpLimit, autoscaling.Rests(rest)); err != nil {
+	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(w.Driver.Versions))
+	rest := p.sizes(rules).settled.Current
+	if err := w.Driver.WaitFor(ctx, fmt.Sprintf("an autoscaler that wants %d pods", rest), autoscaling.HPAs, workload.SetupTimeout, autoscaling.IsStableAt(rest)); err != nil {
 		return err
 	}
-	if err := w.Complete(ctx, workload.V1, workload.ControlLimit); err != nil {
+	if err := w.WaitComplete(ctx, workload.V1, workload.ControllerTimeout); err != nil {
 		return err
 	}
-	return w.Still(ctx, workload.ControlLimit)
+	return w.WaitIdle(ctx, workload.ControllerTimeout)
 }

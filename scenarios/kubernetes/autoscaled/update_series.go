@@ -8,24 +8,24 @@ import (
 
 // Names of the autoscaled-update series, in addition to those of the Deployment and the HPA.
 const (
-	Reading = "reading" // average memory per pod, as the HPA last computed it
-	Running = "running" // pods that are running and not terminating
-	Pending = "pending" // pods that are not running yet
-	Excess  = "excess"  // replicas above the count before the update
+	AverageMemory  = "reading" // average memory per pod, as the HPA last computed it
+	RunningPods    = "running" // pods that are running and not terminating
+	PendingPods    = "pending" // pods that are not running yet
+	ExcessReplicas = "excess"  // replicas above the count before the update
 )
 
 // Resource names of the HPA's metrics, in the order of its spec.
 const (
-	memory = "memory"
-	pulse  = "reckon.dev/pulse"
+	memory            = "memory"
+	heartbeatResource = "reckon.dev/pulse"
 )
 
 func definitions(before int) []series.Definition {
-	return append(autoscaling.Definitions(average(pulse)),
-		autoscaling.Of(Reading, "average memory of a pod as the autoscaler computed it", autoscaling.Reading(average(memory))),
-		pods(Running, "pods that run and are not being deleted", "Running"),
-		pods(Pending, "pods that do not run yet", "Pending"),
-		series.Definition{Name: Excess, Unit: "pods", Doc: "replicas above those before the update", Derive: &series.Derived{
+	return append(autoscaling.Definitions(average(heartbeatResource)),
+		autoscaling.DefineSeries(AverageMemory, "average memory of a pod as the autoscaler computed it", autoscaling.MetricValue(average(memory))),
+		pods(RunningPods, "pods that run and are not being deleted", "Running"),
+		pods(PendingPods, "pods that do not run yet", "Pending"),
+		series.Definition{Name: ExcessReplicas, Unit: "pods", Doc: "replicas above those before the update", Derive: &series.Derived{
 			Inputs: []string{workload.Replicas}, Value: func(in []float64) float64 { return max(0, in[0]-float64(before)) },
 		}},
 	)

@@ -13,30 +13,30 @@ const (
 )
 
 // predictedSizes holds the model's predictions for spec.replicas.
-type sizes struct {
+type predictedSizes struct {
 	before  []int          // values from the HPA's creation until it stabilizes
-	rest    hpa.Autoscaler // the stabilized HPA, before the update
+	settled hpa.Autoscaler // the stabilized HPA, before the update
 	during  hpa.Envelope   // values that are possible during the update
-	certain int            // the value that the update reaches at least
+	minPeak int            // the value that the update reaches at least
 }
 
-func (p *UpdateParams) sizes(rules hpa.Rules) sizes {
+func (p *UpdateParams) sizes(rules hpa.Rules) predictedSizes {
 	usage := hpa.Usage{Each: int64(usageMi(p.Usage)) * milli, Target: targetMi * milli}
-	a := rules.New(hpa.Bounds{Min: p.MinReplicas, Max: p.MaxReplicas}, usage, p.Replicas)
-	var s sizes
-	s.before, s.rest = a.Settle()
-	s.during = s.rest.Explore(p.most)
-	s.certain = s.rest.Climb(p.most, autoscaling.Syncs(p.Startup.Std()))
+	a := rules.NewAutoscaler(hpa.Bounds{Min: p.MinReplicas, Max: p.MaxReplicas}, usage, p.Replicas)
+	var s predictedSizes
+	s.before, s.settled = a.Settle()
+	s.during = s.settled.Explore(p.maxPods)
+	s.minPeak = s.settled.SizeAfterSurges(p.maxPods, autoscaling.MinSyncs(p.Startup.Std()))
 	return s
 }
 
 // maxPods returns replicas + maxSurge for the given replica count.
-func (p *UpdateParams) most(replicas int) int {
-	_, most := p.at(replicas).Fences()
-	return most
+func (p *UpdateParams) maxPods(replicas int) int {
+	_, upper := p.withReplicas(replicas).PodBounds()
+	return upper
 }
 
 // isDeterministic reports whether the whole sequence of replica counts is certain.
-func (s sizes) known() bool {
-	return s.during.Constant() || s.during.Unique && s.certain == s.during.Greatest()
+func (s predictedSizes) isDeterministic() bool {
+	return s.during.IsConstant() || s.during.Unique && s.minPeak == s.during.MaxSize()
 }

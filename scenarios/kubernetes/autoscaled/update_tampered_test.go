@@ -33,7 +33,7 @@ func recordings(t *testing.T) []string {
 	return found
 }
 
-func TestRealRunsKeepEveryClaim(t *testing.T) {
+func TestRealRecordingsPass(t *testing.T) {
 	t.Parallel()
 	for _, dir := range recordings(t) {
 		if v := enginetest.Load(t, dir).Verdict(); v.Outcome != judge.Pass {
@@ -43,7 +43,7 @@ func TestRealRunsKeepEveryClaim(t *testing.T) {
 }
 
 // The prediction counts HPA syncs, so its sync period must match that of the recorded clusters.
-func TestTheSyncPeriodIsThatOfTheClusters(t *testing.T) {
+func TestSyncPeriodMatchesRecordings(t *testing.T) {
 	t.Parallel()
 	for _, dir := range recordings(t) {
 		tp := enginetest.Load(t, dir)
@@ -56,7 +56,7 @@ func TestTheSyncPeriodIsThatOfTheClusters(t *testing.T) {
 func every(*recording.Object, *series.View) bool { return true }
 
 // firstEventAfter returns the index of the first event about a resource after a step starts.
-func during(tp *enginetest.Tape, step, resource string) int {
+func firstEventAfter(tp *enginetest.Recording, step, resource string) int {
 	begin := tp.StepBegin(step)
 	for nth := 0; ; nth++ {
 		if i := tp.Find(resource, nth, every); i > begin {
@@ -66,89 +66,89 @@ func during(tp *enginetest.Tape, step, resource string) int {
 }
 
 // insertChange inserts a copy of event i after index at, with one field changed.
-func write(tp *enginetest.Tape, at, i int, value any, path ...string) int {
+func insertChange(tp *enginetest.Recording, at, i int, value any, path ...string) int {
 	at = tp.Insert(at, i, func(o *recording.Object) { o.Change = recording.Modified })
 	tp.Set(at, value, path...)
 	return at
 }
 
 // resize inserts a change of the Deployment's replica count during the update.
-func resize(tp *enginetest.Tape, size int) {
-	i := during(tp, workload.StepSettle, workload.Deployments)
-	write(tp, i, i, size, "spec", "replicas")
+func resize(tp *enginetest.Recording, size int) {
+	i := firstEventAfter(tp, workload.StepSettle, workload.Deployments)
+	insertChange(tp, i, i, size, "spec", "replicas")
 }
 
 // setHPAField changes a field in every HPA event from the update onward.
-func set(tp *enginetest.Tape, value any, path ...string) {
+func setHPAField(tp *enginetest.Recording, value any, path ...string) {
 	for i := tp.StepBegin(workload.StepUpdate); i < len(tp.Facts); i++ {
-		if o := tp.Facts[i].Object; o != nil && o.Resource == autoscaling.Autoscalers {
+		if o := tp.Facts[i].Object; o != nil && o.Resource == autoscaling.HPAs {
 			tp.Set(i, value, path...)
 		}
 	}
 }
 
 // dropHPAEvents removes the HPA's events between the starts of two steps.
-func silence(tp *enginetest.Tape, from, to string) {
+func dropHPAEvents(tp *enginetest.Recording, from, to string) {
 	begin, end := tp.StepBegin(from), tp.StepBegin(to)
 	for i := end; i > begin; i-- {
-		if o := tp.Facts[i].Object; o != nil && o.Resource == autoscaling.Autoscalers {
+		if o := tp.Facts[i].Object; o != nil && o.Resource == autoscaling.HPAs {
 			tp.Drop(i)
 		}
 	}
 }
 
-func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
+func TestTamperedRecordingsBreakClaims(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		recording string
-		alter     func(tp *enginetest.Tape)
+		alter     func(tp *enginetest.Recording)
 		claims    []string
 	}{
-		"the surged count becomes the size": {atTarget, func(tp *enginetest.Tape) { resize(tp, 10) }, []string{"replicas"}},
-		"one pod more":                      {atTarget, func(tp *enginetest.Tape) { resize(tp, 9) }, []string{"replicas"}},
-		"one pod less":                      {atTarget, func(tp *enginetest.Tape) { resize(tp, 7) }, []string{"replicas"}},
-		"the surged count is wanted": {atTarget, func(tp *enginetest.Tape) {
-			tp.Set(during(tp, workload.StepSettle, autoscaling.Autoscalers), 10, "status", "desiredReplicas")
+		"the surged count becomes the size": {atTarget, func(tp *enginetest.Recording) { resize(tp, 10) }, []string{"replicas"}},
+		"one pod more":                      {atTarget, func(tp *enginetest.Recording) { resize(tp, 9) }, []string{"replicas"}},
+		"one pod less":                      {atTarget, func(tp *enginetest.Recording) { resize(tp, 7) }, []string{"replicas"}},
+		"the surged count is wanted": {atTarget, func(tp *enginetest.Recording) {
+			tp.Set(firstEventAfter(tp, workload.StepSettle, autoscaling.HPAs), 10, "status", "desiredReplicas")
 		}, []string{"desired"}},
-		"the autoscaler does not look during the update": {atTarget, func(tp *enginetest.Tape) {
-			silence(tp, workload.StepUpdate, workload.StepQuiet)
+		"the autoscaler does not look during the update": {atTarget, func(tp *enginetest.Recording) {
+			dropHPAEvents(tp, workload.StepUpdate, workload.StepQuiet)
 		}, []string{"syncs"}},
-		"it looks, and cannot read the metric": {atTarget, func(tp *enginetest.Tape) {
-			set(tp, []any{map[string]any{"type": "ScalingActive", "status": "False", "reason": "FailedGetResourceMetric"}}, "status", "conditions")
+		"it looks, and cannot read the metric": {atTarget, func(tp *enginetest.Recording) {
+			setHPAField(tp, []any{map[string]any{"type": "ScalingActive", "status": "False", "reason": "FailedGetResourceMetric"}}, "status", "conditions")
 		}, []string{"active"}},
-		"it never could": {atTarget, func(tp *enginetest.Tape) {
+		"it never could": {atTarget, func(tp *enginetest.Recording) {
 			for i, f := range tp.Facts {
-				if f.Object != nil && f.Object.Resource == autoscaling.Autoscalers {
+				if f.Object != nil && f.Object.Resource == autoscaling.HPAs {
 					tp.Set(i, []any{map[string]any{"type": "ScalingActive", "status": "False", "reason": "FailedGetResourceMetric"}}, "status", "conditions")
 				}
 			}
 		}, []string{"active"}},
-		"it reads something else": {atTarget, func(tp *enginetest.Tape) {
-			set(tp, []any{map[string]any{"resource": map[string]any{"name": "memory", "current": map[string]any{"averageValue": "80Mi"}}}}, "status", "currentMetrics")
+		"it reads something else": {atTarget, func(tp *enginetest.Recording) {
+			setHPAField(tp, []any{map[string]any{"resource": map[string]any{"name": "memory", "current": map[string]any{"averageValue": "80Mi"}}}}, "status", "currentMetrics")
 		}, []string{"reading", "syncs"}},
-		"the size changes after the end": {atTarget, func(tp *enginetest.Tape) {
+		"the size changes after the end": {atTarget, func(tp *enginetest.Recording) {
 			at := tp.StepBegin(workload.StepQuiet)
-			at = write(tp, at, tp.Find(workload.Deployments, 0, every), 9, "spec", "replicas")
+			at = insertChange(tp, at, tp.Find(workload.Deployments, 0, every), 9, "spec", "replicas")
 			tp.Facts[at].T++ // after the start of the step
 		}, []string{"quiet-autoscaler"}},
-		"the size before the update is another": {above, func(tp *enginetest.Tape) {
+		"the size before the update is another": {above, func(tp *enginetest.Recording) {
 			i := tp.Find(workload.Deployments, 0, func(_ *recording.Object, v *series.View) bool { return *v.Spec.Replicas == 11 })
 			tp.Set(i, 13, "spec", "replicas")
 		}, []string{"settled"}},
-		"more than maxReplicas": {above, func(tp *enginetest.Tape) { resize(tp, 15) }, []string{"replicas"}},
-		"the size is not raised": {below, func(tp *enginetest.Tape) {
+		"more than maxReplicas": {above, func(tp *enginetest.Recording) { resize(tp, 15) }, []string{"replicas"}},
+		"the size is not raised": {below, func(tp *enginetest.Recording) {
 			for i, f := range tp.Facts {
 				if f.Object != nil && f.Object.Resource == workload.Deployments {
 					tp.Set(i, 8, "spec", "replicas")
 				}
 			}
-			set(tp, 8, "status", "desiredReplicas")
+			setHPAField(tp, 8, "status", "desiredReplicas")
 		}, []string{"replicas", "desired"}},
-		"it is raised by more than the surge explains": {unbound, func(tp *enginetest.Tape) { resize(tp, 14) }, []string{"rescales"}},
-		"it is raised beyond maxReplicas":              {unbound, func(tp *enginetest.Tape) { resize(tp, 41) }, []string{"rescales", "replicas"}},
-		"it falls again": {unbound, func(tp *enginetest.Tape) {
-			i := during(tp, workload.StepQuiet, workload.Deployments)
-			write(tp, tp.StepBegin(workload.StepQuiet), i, 8, "spec", "replicas")
+		"it is raised by more than the surge explains": {unbound, func(tp *enginetest.Recording) { resize(tp, 14) }, []string{"rescales"}},
+		"it is raised beyond maxReplicas":              {unbound, func(tp *enginetest.Recording) { resize(tp, 41) }, []string{"rescales", "replicas"}},
+		"it falls again": {unbound, func(tp *enginetest.Recording) {
+			i := firstEventAfter(tp, workload.StepQuiet, workload.Deployments)
+			insertChange(tp, tp.StepBegin(workload.StepQuiet), i, 8, "spec", "replicas")
 		}, []string{"rescales"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -156,17 +156,17 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 			for _, claim := range c.claims {
 				tp := enginetest.Load(t, c.recording)
 				c.alter(tp)
-				tp.Breaks(claim)
+				tp.AssertBreaks(claim)
 			}
 		})
 	}
 }
 
 // A stable replica count proves nothing if the HPA does not sync during the quiet period.
-func TestASilentAutoscalerProvesNothing(t *testing.T) {
+func TestIdleHPAIsInconclusive(t *testing.T) {
 	t.Parallel()
 	tp := enginetest.Load(t, atTarget)
-	silence(tp, workload.StepQuiet, workload.StepAsk)
+	dropHPAEvents(tp, workload.StepQuiet, workload.StepLivenessCheck)
 	for _, c := range tp.Verdict().Claims {
 		if c.ID == "quiet-autoscaler" && c.Status != judge.Inconclusive {
 			t.Errorf("it is %s: %s", c.Status, c.Why)
@@ -175,7 +175,7 @@ func TestASilentAutoscalerProvesNothing(t *testing.T) {
 }
 
 // TestObservedValues checks the text that passing claims report as observed.
-func TestWhatWasSeen(t *testing.T) {
+func TestObservedValues(t *testing.T) {
 	t.Parallel()
 	for dir, want := range map[string]map[string]string{
 		unbound:  {"rescales": "8 → 9 → 11 → 12 → 13 → 15", "syncs": "7 syncs", "reading": "always 85Mi"},

@@ -43,17 +43,17 @@ func predict(t testing.TB, version string, p *autoscaled.UpdateParams) judge.Pre
 }
 
 // forEachCase calls yield with parameters that cover all branches of the prediction.
-func spread(yield func(name, version string, p *autoscaled.UpdateParams)) {
+func forEachCase(yield func(name, version string, p *autoscaled.UpdateParams)) {
 	for _, version := range versions {
 		for _, replicas := range []int{1, 3, 8} {
 			for _, usage := range []int{1, 50, 85, 90, 100, 110, 130, 400} {
-				for _, most := range []int{3, 10, 30} {
+				for _, upper := range []int{3, 10, 30} {
 					for _, surge := range []deployment.IntOrPercent{deployment.Int(0), deployment.Percent(25), deployment.Percent(100)} {
 						p := params(func(p *autoscaled.UpdateParams) {
-							p.Replicas, p.Usage, p.MaxReplicas, p.MaxSurge = replicas, usage, most, surge
+							p.Replicas, p.Usage, p.MaxReplicas, p.MaxSurge = replicas, usage, upper, surge
 						})
 						if check(p) == nil {
-							yield(fmt.Sprintf("%s: %d replicas, usage %d, most %d, surge %s", version, replicas, usage, most, surge), version, p)
+							yield(fmt.Sprintf("%s: %d replicas, usage %d, most %d, surge %s", version, replicas, usage, upper, surge), version, p)
 						}
 					}
 				}
@@ -62,24 +62,24 @@ func spread(yield func(name, version string, p *autoscaled.UpdateParams)) {
 	}
 }
 
-func TestEveryPredictionReadsDefinedSeriesOnly(t *testing.T) {
+func TestPredictionsUseDefinedSeries(t *testing.T) {
 	t.Parallel()
 	n := 0
-	spread(func(name, version string, p *autoscaled.UpdateParams) {
+	forEachCase(func(name, version string, p *autoscaled.UpdateParams) {
 		n++
 		prediction := predict(t, version, p)
-		scenariotest.ReadsDefinedSeries(t, name, prediction)
+		scenariotest.CheckSeriesDefined(t, name, prediction)
 	})
 	if n < 200 {
 		t.Errorf("only %d predictions were tried", n)
 	}
 }
 
-func TestEveryClaimHasItsBasis(t *testing.T) {
+func TestClaimsAreWellFormed(t *testing.T) {
 	t.Parallel()
-	spread(func(name, version string, p *autoscaled.UpdateParams) {
+	forEachCase(func(name, version string, p *autoscaled.UpdateParams) {
 		prediction := predict(t, version, p)
-		scenariotest.HasBasis(t, name, prediction)
+		scenariotest.CheckWellFormed(t, name, prediction)
 		if !slices.ContainsFunc(prediction.Notes, func(n string) bool { return strings.Contains(n, "stub") }) {
 			t.Errorf("%s: no note says that the metrics come from a stub", name)
 		}
@@ -87,11 +87,11 @@ func TestEveryClaimHasItsBasis(t *testing.T) {
 }
 
 // TestPredictions checks the predictions for common configurations.
-func TestAnswerKey(t *testing.T) {
+func TestPredictions(t *testing.T) {
 	t.Parallel()
-	at := func(usage, most int, change func(*autoscaled.UpdateParams)) *autoscaled.UpdateParams {
+	at := func(usage, upper int, change func(*autoscaled.UpdateParams)) *autoscaled.UpdateParams {
 		return params(func(p *autoscaled.UpdateParams) {
-			p.Usage, p.MaxReplicas = usage, most
+			p.Usage, p.MaxReplicas = usage, upper
 			if change != nil {
 				change(p)
 			}
@@ -129,7 +129,7 @@ func TestAnswerKey(t *testing.T) {
 	}
 }
 
-func TestParametersThatCannotBeUsedAreRefused(t *testing.T) {
+func TestInvalidParametersAreRejected(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(*autoscaled.UpdateParams){
 		"<nil>": nil,

@@ -12,9 +12,9 @@ import (
 
 // Values of the "meanwhile" parameter, which selects a second change during the update.
 const (
-	MeanwhileNothing  = "nothing"
-	MeanwhileScale    = "scale"
-	MeanwhileRollover = "rollover"
+	DuringUpdateNothing  = "nothing"
+	DuringUpdateScale    = "scale"
+	DuringUpdateRollover = "rollover"
 )
 
 // Values of the "readiness" parameter, which selects how new pods become ready.
@@ -25,14 +25,14 @@ const (
 
 // RollingUpdateParams holds the parameters of the rolling-update scenario.
 type RollingUpdateParams struct {
-	workload.Deployment
-	Readiness string            `json:"readiness" enum:"start-up,one-by-one" doc:"each new pod becomes ready so long after it runs, or one new pod each"`
-	Startup   scenario.Duration `json:"startup" doc:"the time of readiness"`
-	Meanwhile string            `json:"meanwhile" enum:"nothing,scale,rollover" doc:"what happens while the update is held: nothing, another number of replicas, or a third template"`
-	Held      int               `json:"held" min:"0" max:"2000" doc:"ready pods of the new version at which the update is held for that"`
-	ScaleTo   int               `json:"scaleTo" min:"0" max:"2000" doc:"replicas after the scaling"`
-	Quiet     scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
-	workload.Serving
+	workload.DeploymentParams
+	Readiness    string            `json:"readiness" enum:"start-up,one-by-one" doc:"each new pod becomes ready so long after it runs, or one new pod each"`
+	Startup      scenario.Duration `json:"startup" doc:"the time of readiness"`
+	DuringUpdate string            `json:"meanwhile" enum:"nothing,scale,rollover" doc:"what happens while the update is held: nothing, another number of replicas, or a third template"`
+	Held         int               `json:"held" min:"0" max:"2000" doc:"ready pods of the new version at which the update is held for that"`
+	ScaleTo      int               `json:"scaleTo" min:"0" max:"2000" doc:"replicas after the scaling"`
+	Quiet        scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
+	workload.ServingParams
 }
 
 // RollingUpdateScenario changes a Deployment's pod template and checks that the rollout stays
@@ -53,15 +53,15 @@ func (RollingUpdateScenario) Summary() string {
 
 // Needs requires scripted readiness if the update is held partway or pods become ready one by one.
 func (RollingUpdateScenario) Needs(params any) cluster.Capabilities {
-	if p := params.(*RollingUpdateParams); p.Meanwhile != MeanwhileNothing || p.Readiness != ReadinessStartup {
+	if p := params.(*RollingUpdateParams); p.DuringUpdate != DuringUpdateNothing || p.Readiness != ReadinessStartup {
 		return cluster.Capabilities{cluster.ScriptedReadiness}
 	}
 	return cluster.Capabilities{cluster.StartupTime}
 }
 
 func (RollingUpdateScenario) Guards() map[string]string {
-	names := workload.GuardNames()
-	maps.Copy(names, workload.RequestGuardNames())
+	names := workload.GuardDescriptions()
+	maps.Copy(names, workload.RequestGuardDescriptions())
 	return names
 }
 
@@ -69,19 +69,19 @@ func (RollingUpdateScenario) Components(cluster.Capabilities) []string { return 
 
 func (RollingUpdateScenario) Defaults() any {
 	return &RollingUpdateParams{
-		Deployment: workload.DefaultDeployment(4),
-		Readiness:  ReadinessStartup, Startup: scenario.Duration(500 * time.Millisecond),
-		Meanwhile: MeanwhileNothing, Held: 1, ScaleTo: 8, Quiet: workload.Quiet, Serving: workload.DefaultServing(),
+		DeploymentParams: workload.DefaultDeployment(4),
+		Readiness:        ReadinessStartup, Startup: scenario.Duration(500 * time.Millisecond),
+		DuringUpdate: DuringUpdateNothing, Held: 1, ScaleTo: 8, Quiet: workload.DefaultQuietPeriod, ServingParams: workload.DefaultServing(),
 	}
 }
 
 func (RollingUpdateScenario) Check(params any, _ map[string]string) error {
 	p := params.(*RollingUpdateParams)
-	if err := cmp.Or(p.Deployment.Check(), p.Serving.Check(p.Deployment)); err != nil {
+	if err := cmp.Or(p.DeploymentParams.Check(), p.ServingParams.Check(p.DeploymentParams)); err != nil {
 		return err
 	}
-	if p.Meanwhile != MeanwhileNothing && p.Strategy == workload.Recreate {
-		return scenario.Refuse("meanwhile", "%q is not there for the strategy Recreate, which cannot be held half-way", p.Meanwhile)
+	if p.DuringUpdate != DuringUpdateNothing && p.Strategy == workload.Recreate {
+		return scenario.NewFieldError("meanwhile", "%q is not there for the strategy Recreate, which cannot be held half-way", p.DuringUpdate)
 	}
 	return nil
 }
@@ -89,25 +89,25 @@ func (RollingUpdateScenario) Check(params any, _ map[string]string) error {
 // Exclusive reports whether the Deployment is large enough to need a dedicated cluster.
 func (RollingUpdateScenario) Exclusive(params any) bool {
 	p := params.(*RollingUpdateParams)
-	return workload.Crowd(p.biggest())
+	return workload.NeedsDedicatedCluster(p.maxReplicas())
 }
 
 // MaxPods returns replicas + maxSurge, but at most twice the replicas, since only new pods surge.
-func (RollingUpdateScenario) MostPods(params any) int {
+func (RollingUpdateScenario) MaxPods(params any) int {
 	p := params.(*RollingUpdateParams)
-	_, most := p.Fences()
-	return min(most, 2*p.Replicas)
+	_, upper := p.PodBounds()
+	return min(upper, 2*p.Replicas)
 }
 
-func (RollingUpdateScenario) Expected(params any) time.Duration {
+func (RollingUpdateScenario) ExpectedDuration(params any) time.Duration {
 	p := params.(*RollingUpdateParams)
 	each := p.Startup.Std() + time.Duration(p.MinReadySeconds)*time.Second + p.Linger.Std()
 	rounds := p.Replicas
-	if least, most := p.Fences(); p.Readiness == ReadinessStartup && most > least {
-		rounds = (p.Replicas + most - least - 1) / (most - least)
+	if lower, upper := p.PodBounds(); p.Readiness == ReadinessStartup && upper > lower {
+		rounds = (p.Replicas + upper - lower - 1) / (upper - lower)
 	}
-	if p.Meanwhile != MeanwhileNothing {
+	if p.DuringUpdate != DuringUpdateNothing {
 		rounds *= 2
 	}
-	return 6*time.Second + workload.PodTime(2*p.Replicas) + time.Duration(rounds)*(each+200*time.Millisecond) + p.Quiet.Std()
+	return 6*time.Second + workload.EstimatePodTime(2*p.Replicas) + time.Duration(rounds)*(each+200*time.Millisecond) + p.Quiet.Std()
 }

@@ -15,44 +15,44 @@ import (
 var reset = recording.Failure{Cause: recording.Reset, Text: "connection reset by peer"}
 
 // updateIntervals returns the indexes of the client's traffic intervals during the update.
-func settling(tp *enginetest.Tape) []int {
-	return tp.During(workload.StepSettle, tp.Requests(driver.HTTP))
+func updateIntervals(tp *enginetest.Recording) []int {
+	return tp.RequestsDuring(workload.StepSettle, tp.Requests(driver.HTTPClient))
 }
 
 func TestRollingUpdateTamperedRequestsBreakClaims(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		recording string
-		alter     func(tp *enginetest.Tape)
+		alter     func(tp *enginetest.Recording)
 		claim     string
 	}{
-		"a request is lost although the pods served on": {"kind-four-preStop", func(tp *enginetest.Tape) {
-			tp.Fail(settling(tp)[20:21], "v2", reset, 1)
+		"a request is lost although the pods served on": {"kind-four-preStop", func(tp *enginetest.Recording) {
+			tp.FailRequests(updateIntervals(tp)[20:21], "v2", reset, 1)
 		}, "lost"},
-		"more are lost than are led to pods that end": {"kind-four", func(tp *enginetest.Tape) {
-			tp.Fail(settling(tp), "v1", reset, 2)
-			tp.Fail(settling(tp), "v2", reset, 2)
+		"more are lost than are led to pods that end": {"kind-four", func(tp *enginetest.Recording) {
+			tp.FailRequests(updateIntervals(tp), "v1", reset, 2)
+			tp.FailRequests(updateIntervals(tp), "v2", reset, 2)
 		}, "lost"},
-		"requests are lost after the update": {"kind-four", func(tp *enginetest.Tape) {
-			tp.Fail(tp.During(workload.StepQuiet, tp.Requests(driver.HTTP))[40:], "v2", reset, 1)
+		"requests are lost after the update": {"kind-four", func(tp *enginetest.Recording) {
+			tp.FailRequests(tp.RequestsDuring(workload.StepQuiet, tp.Requests(driver.HTTPClient))[40:], "v2", reset, 1)
 		}, "lost-only-then"},
-		"v2 answers before it has a ready pod": {"kind-four", func(tp *enginetest.Tape) {
-			tp.MoveAnswers(settling(tp)[:1], "v1", "v2", 1)
+		"v2 answers before it has a ready pod": {"kind-four", func(tp *enginetest.Recording) {
+			tp.MoveResponses(updateIntervals(tp)[:1], "v1", "v2", 1)
 		}, "answers-v2"},
-		"v1 answers after its last pod has ended": {"kind-four", func(tp *enginetest.Tape) {
-			tp.MoveAnswers(tp.During(workload.StepQuiet, tp.Requests(driver.HTTP)), "v2", "v1", 1)
+		"v1 answers after its last pod has ended": {"kind-four", func(tp *enginetest.Recording) {
+			tp.MoveResponses(tp.RequestsDuring(workload.StepQuiet, tp.Requests(driver.HTTPClient)), "v2", "v1", 1)
 		}, "answers-v1"},
-		"new pods are made while one old pod has not ended": {"kind-Recreate", func(tp *enginetest.Tape) {
+		"new pods are made while one old pod has not ended": {"kind-Recreate", func(tp *enginetest.Recording) {
 			name := tp.Facts[readyPod(tp, "v1", 0)].Object.Name
 			for i := len(tp.Facts) - 1; i >= 0; i-- {
 				o := tp.Facts[i].Object
-				if o != nil && o.Name == name && tp.Is(i, func(_ *recording.Object, v *series.View) bool { return v.Status.Phase == "Succeeded" }) {
+				if o != nil && o.Name == name && tp.Matches(i, func(_ *recording.Object, v *series.View) bool { return v.Status.Phase == "Succeeded" }) {
 					tp.Drop(i)
 				}
 			}
 		}, "moves"},
 	} {
-		enginetest.AlterBreaks(t, name, "testdata/rolling-update/"+c.recording, c.alter, c.claim)
+		enginetest.AssertTamperingBreaks(t, name, "testdata/rolling-update/"+c.recording, c.alter, c.claim)
 	}
 }
 
@@ -61,7 +61,7 @@ func TestRollingUpdateIsInconclusiveIfClientDies(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"kind-four", "kind-four-preStop"} {
 		tp := enginetest.Load(t, "testdata/rolling-update/"+name)
-		tp.Dies(driver.HTTP, len(tp.Requests(driver.HTTP))/2)
+		tp.TruncateClient(driver.HTTPClient, len(tp.Requests(driver.HTTPClient))/2)
 		if v := tp.Verdict(); v.Outcome != judge.Undecided {
 			t.Errorf("%s: %s: %q", name, v.Outcome, v.Reasons)
 		}
@@ -70,5 +70,5 @@ func TestRollingUpdateIsInconclusiveIfClientDies(t *testing.T) {
 
 func TestRollingUpdateKindRecordingsPass(t *testing.T) {
 	t.Parallel()
-	enginetest.Pass(t, "testdata/rolling-update/kind-four", "testdata/rolling-update/kind-four-preStop", "testdata/rolling-update/kind-Recreate")
+	enginetest.AssertPass(t, "testdata/rolling-update/kind-four", "testdata/rolling-update/kind-four-preStop", "testdata/rolling-update/kind-Recreate")
 }

@@ -16,7 +16,7 @@ import (
 
 // ScalingParams holds the parameters of the scaling scenario.
 type ScalingParams struct {
-	workload.Deployment
+	workload.DeploymentParams
 	Sizes   []int             `json:"sizes" doc:"the numbers of replicas that the Deployment is scaled to, one after the other"`
 	Startup scenario.Duration `json:"startup" doc:"how long a pod runs before it is ready"`
 	Quiet   scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
@@ -44,61 +44,61 @@ func (ScalingScenario) Components(cluster.Capabilities) []string { return nil }
 
 func (ScalingScenario) Defaults() any {
 	return &ScalingParams{
-		Deployment: workload.DefaultDeployment(4), Sizes: []int{0, 4},
-		Startup: scenario.Duration(500 * time.Millisecond), Quiet: workload.Quiet,
+		DeploymentParams: workload.DefaultDeployment(4), Sizes: []int{0, 4},
+		Startup: scenario.Duration(500 * time.Millisecond), Quiet: workload.DefaultQuietPeriod,
 	}
 }
 
 func (ScalingScenario) Check(params any, _ map[string]string) error {
 	p := params.(*ScalingParams)
 	if len(p.Sizes) == 0 || len(p.Sizes) > 20 {
-		return scenario.Refuse("sizes", "%d sizes, expected 1 to 20", len(p.Sizes))
+		return scenario.NewFieldError("sizes", "%d sizes, expected 1 to 20", len(p.Sizes))
 	}
 	before := p.Replicas
 	for i, n := range p.Sizes {
-		if n < 0 || n > workload.MostReplicas {
-			return scenario.Refuse(fmt.Sprintf("sizes[%d]", i), "%d is no number of replicas, expected 0 to %d", n, workload.MostReplicas)
+		if n < 0 || n > workload.MaxReplicas {
+			return scenario.NewFieldError(fmt.Sprintf("sizes[%d]", i), "%d is no number of replicas, expected 0 to %d", n, workload.MaxReplicas)
 		}
 		if n == before {
-			return scenario.Refuse(fmt.Sprintf("sizes[%d]", i), "%d is the size that the Deployment has already", n)
+			return scenario.NewFieldError(fmt.Sprintf("sizes[%d]", i), "%d is the size that the Deployment has already", n)
 		}
 		before = n
 	}
-	return p.Deployment.Check()
+	return p.DeploymentParams.Check()
 }
 
 // Exclusive reports whether the Deployment is large enough to need a dedicated cluster.
 func (ScalingScenario) Exclusive(params any) bool {
 	p := params.(*ScalingParams)
-	return workload.Crowd(append([]int{p.Replicas}, p.Sizes...)...)
+	return workload.NeedsDedicatedCluster(append([]int{p.Replicas}, p.Sizes...)...)
 }
 
-func (ScalingScenario) Expected(params any) time.Duration {
+func (ScalingScenario) ExpectedDuration(params any) time.Duration {
 	p := params.(*ScalingParams)
 	total := 5*time.Second + p.Quiet.Std()
 	for _, n := range append([]int{p.Replicas}, p.Sizes...) {
-		total += time.Second + p.Startup.Std() + time.Duration(p.MinReadySeconds)*time.Second + p.Linger.Std() + workload.PodTime(n)
+		total += time.Second + p.Startup.Std() + time.Duration(p.MinReadySeconds)*time.Second + p.Linger.Std() + workload.EstimatePodTime(n)
 	}
 	return total
 }
 
 // Script deploys v1 and scales it.
-func (s ScalingScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
+func (s ScalingScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
 	p := params.(*ScalingParams)
-	w := workload.Script{Deployment: p.Deployment, Stage: st}
-	limit := 2*s.Expected(params) + workload.ControlLimit
-	acts := []workload.Act{func(ctx context.Context) error { return w.Deploy(ctx, workload.V1) }}
+	w := workload.DeploymentScript{Deployment: p.DeploymentParams, Driver: st}
+	limit := 2*s.ExpectedDuration(params) + workload.ControllerTimeout
+	actions := []workload.Action{func(ctx context.Context) error { return w.Deploy(ctx, workload.V1) }}
 	for i, n := range p.Sizes {
-		acts = append(acts, w.Step(ScalingStepName(i, n), func(ctx context.Context) error {
-			st.Readiness.After(workload.V1, p.Startup.Std())
+		actions = append(actions, w.Step(ScalingStepName(i, n), func(ctx context.Context) error {
+			st.Readiness.ReadyAfter(workload.V1, p.Startup.Std())
 			if err := w.Scale(ctx, n); err != nil {
 				return err
 			}
-			return w.Settle(ctx, workload.V1, limit)
+			return w.WaitSettled(ctx, workload.V1, limit)
 		}))
 	}
-	acts = append(acts, func(ctx context.Context) error { return w.Finish(ctx, p.Quiet.Std()) })
-	return workload.InOrder(ctx, acts...)
+	actions = append(actions, func(ctx context.Context) error { return w.Finish(ctx, p.Quiet.Std()) })
+	return workload.RunInOrder(ctx, actions...)
 }
 
 // ScalingStepName returns the name of the step for the i-th scaling, counted from 0.
@@ -107,36 +107,36 @@ func ScalingStepName(i, size int) string { return fmt.Sprintf("scale %d: to %d",
 // Predict expects one write per scaling, because there is only one active ReplicaSet.
 func (ScalingScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*ScalingParams)
-	k := workload.NewKey(p.Deployment, in, workload.V1)
-	drilled := series.Window{From: ScalingStepName(0, p.Sizes[0]), To: workload.StepQuiet}
-	sizes, moves := []int{p.Replicas}, []deployment.Move{}
-	most := p.Replicas
+	k := workload.NewClaimBuilder(p.DeploymentParams, in, workload.V1)
+	window := series.Window{From: ScalingStepName(0, p.Sizes[0]), To: workload.StepQuiet}
+	sizes, moves := []int{p.Replicas}, []deployment.DeploymentMove{}
+	upper := p.Replicas
 	for _, n := range p.Sizes {
-		sizes, moves, most = append(sizes, n), append(moves, deployment.ScaleTo(n)), max(most, n)
+		sizes, moves, upper = append(sizes, n), append(moves, deployment.ScaleTo(n)), max(upper, n)
 	}
-	trace, err := deployment.Play(p.Spec(), moves...)
+	trace, err := deployment.Simulate(p.ModelSpec(), moves...)
 	if err != nil {
 		return judge.Prediction{}, err
 	}
 	last := p.Sizes[len(p.Sizes)-1]
-	out := k.Prediction()
+	out := k.BasePrediction()
 	out.Claims = append(out.Claims,
-		k.Ceiling(most, drilled),
+		k.MaxPodsClaim(upper, window),
 		judge.Claim{
 			ID: "sizes", Sentence: "the ReplicaSet takes exactly these sizes, one write for each scaling",
-			Basis: k.Basis(deployment.RuleOnly),
-			Check: judge.Sequence{Of: workload.Wanted(workload.V1), Want: judge.Numbers(sizes...), Window: drilled},
+			Basis: k.SourceRefs(deployment.RuleOnly),
+			Check: judge.Sequence{Of: workload.DesiredReplicasOf(workload.V1), Want: judge.Numbers(sizes...), Window: window},
 		},
-		k.Moves(drilled, len(p.Sizes)),
+		k.ScalingStepsClaim(window, len(p.Sizes)),
 		judge.Claim{
-			ID: "no-revision", Sentence: "a scaling makes no new revision", Basis: k.Basis(deployment.RuleRevision),
-			Check: judge.Sequence{Of: workload.Revision, Want: []series.Value{series.Text("1")}, Window: drilled},
+			ID: "no-revision", Sentence: "a scaling makes no new revision", Basis: k.SourceRefs(deployment.RuleRevision),
+			Check: judge.Sequence{Of: workload.Revision, Want: []series.Value{series.Text("1")}, Window: window},
 		},
 	)
-	out.Claims = append(out.Claims, k.PodsFollow(drilled)...)
-	out.Claims = append(out.Claims, k.Ended(workload.V1, last, 1, drilled)...)
-	out.Claims = append(out.Claims, k.Still(p.Quiet.Std()))
-	out.Chart.Window.From = drilled.From
+	out.Claims = append(out.Claims, k.PodCountClaims(window)...)
+	out.Claims = append(out.Claims, k.FinalStateClaims(workload.V1, last, 1, window)...)
+	out.Claims = append(out.Claims, k.SteadyStateClaim(p.Quiet.Std()))
+	out.Chart.Window.From = window.From
 	out.Tables = append(out.Tables, k.TraceTable(trace))
 	return out, nil
 }

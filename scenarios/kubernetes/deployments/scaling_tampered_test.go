@@ -13,25 +13,25 @@ func TestScalingTamperedRecordingsBreakClaims(t *testing.T) {
 	t.Parallel()
 	empty := func(_ *recording.Object, v *series.View) bool { return *v.Spec.Replicas == 0 }
 	for name, c := range map[string]struct {
-		alter func(tp *enginetest.Tape)
+		alter func(tp *enginetest.Recording)
 		claim string
 	}{
-		"a step between": {func(tp *enginetest.Tape) {
+		"a step between": {func(tp *enginetest.Recording) {
 			tp.Set(tp.Find(workload.ReplicaSets, 0, empty), 2, "spec", "replicas")
 		}, "sizes"},
-		"a size that nobody asked for": {func(tp *enginetest.Tape) {
+		"a size that nobody asked for": {func(tp *enginetest.Recording) {
 			tp.Set(tp.Find(workload.ReplicaSets, 0, empty), 2, "spec", "replicas")
 		}, "moves"},
-		"a new revision": {func(tp *enginetest.Tape) {
+		"a new revision": {func(tp *enginetest.Recording) {
 			i := tp.Find(workload.Deployments, 0, empty)
 			tp.Set(i, "2", "metadata", "annotations", "deployment.kubernetes.io/revision")
 		}, "no-revision"},
 	} {
-		enginetest.AlterBreaks(t, name, "testdata/scaling/to-nothing-and-back", c.alter, c.claim)
+		enginetest.AssertTamperingBreaks(t, name, "testdata/scaling/to-nothing-and-back", c.alter, c.claim)
 	}
 }
 
 func TestScalingRecordingsPass(t *testing.T) {
 	t.Parallel()
-	enginetest.Pass(t, "testdata/scaling/to-nothing-and-back")
+	enginetest.AssertPass(t, "testdata/scaling/to-nothing-and-back")
 }

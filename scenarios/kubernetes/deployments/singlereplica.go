@@ -10,12 +10,12 @@ import (
 
 // SingleReplicaRestartParams holds the parameters of the single-replica-restart scenario.
 type SingleReplicaRestartParams struct {
-	workload.Deployment
+	workload.DeploymentParams
 	Startup scenario.Duration `json:"startup" doc:"how long the new pod runs before it is ready"`
 	Budget  bool              `json:"budget" doc:"a PodDisruptionBudget with minAvailable 1 stands beside the Deployment"`
 	Flap    bool              `json:"flap" doc:"the new pod loses its readiness once, before it has been ready for minReadySeconds"`
 	Quiet   scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
-	workload.Serving
+	workload.ServingParams
 }
 
 // SingleReplicaRestartScenario runs `kubectl rollout restart` on a Deployment with one pod. Whether
@@ -39,15 +39,15 @@ func (SingleReplicaRestartScenario) Needs(params any) cluster.Capabilities {
 }
 
 func (SingleReplicaRestartScenario) Guards() map[string]string {
-	names := workload.RequestGuardNames()
-	names[workload.Gap] = workload.GapSentence
+	names := workload.RequestGuardDescriptions()
+	names[workload.OutageGuard] = workload.OutageDescription
 	return names
 }
 
 func (SingleReplicaRestartScenario) Components(cluster.Capabilities) []string { return nil }
 
 func (SingleReplicaRestartScenario) Defaults() any {
-	return &SingleReplicaRestartParams{Deployment: workload.DefaultDeployment(1), Startup: scenario.Duration(2 * time.Second), Quiet: workload.Quiet, Serving: workload.DefaultServing()}
+	return &SingleReplicaRestartParams{DeploymentParams: workload.DefaultDeployment(1), Startup: scenario.Duration(2 * time.Second), Quiet: workload.DefaultQuietPeriod, ServingParams: workload.DefaultServing()}
 }
 
 // flapTime is how long a flapping pod stays ready, and then how long it stays unready.
@@ -56,18 +56,18 @@ const flapTime = time.Second
 func (SingleReplicaRestartScenario) Check(params any, _ map[string]string) error {
 	p := params.(*SingleReplicaRestartParams)
 	if p.Replicas != 1 {
-		return scenario.Refuse("replicas", "%d is not one replica: the scenario rolling-update takes any number", p.Replicas)
+		return scenario.NewFieldError("replicas", "%d is not one replica: the scenario rolling-update takes any number", p.Replicas)
 	}
 	if p.Flap && p.MinReadySeconds < 3 {
-		return scenario.Refuse("flap", "a flap needs minReadySeconds of at least 3, not %d: the pod is ready for %s before it loses its readiness, and timestamps have whole seconds", p.MinReadySeconds, flapTime)
+		return scenario.NewFieldError("flap", "a flap needs minReadySeconds of at least 3, not %d: the pod is ready for %s before it loses its readiness, and timestamps have whole seconds", p.MinReadySeconds, flapTime)
 	}
-	if err := p.Serving.Check(p.Deployment); err != nil {
+	if err := p.ServingParams.Check(p.DeploymentParams); err != nil {
 		return err
 	}
-	return p.Deployment.Check()
+	return p.DeploymentParams.Check()
 }
 
-func (SingleReplicaRestartScenario) Expected(params any) time.Duration {
+func (SingleReplicaRestartScenario) ExpectedDuration(params any) time.Duration {
 	p := params.(*SingleReplicaRestartParams)
 	total := 5*time.Second + p.Startup.Std() + 2*time.Duration(p.MinReadySeconds)*time.Second + p.Linger.Std() + p.Quiet.Std()
 	if p.Flap {

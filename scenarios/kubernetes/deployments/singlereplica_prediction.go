@@ -15,47 +15,47 @@ import (
 // differences do not affect availability.
 func (SingleReplicaRestartScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*SingleReplicaRestartParams)
-	k := workload.NewKey(p.Deployment, in, workload.V1, workload.V2)
-	spec := p.Spec()
-	trace, err := deployment.Play(spec, deployment.DeployAt(workload.V2))
+	k := workload.NewClaimBuilder(p.DeploymentParams, in, workload.V1, workload.V2)
+	spec := p.ModelSpec()
+	trace, err := deployment.Simulate(spec, deployment.DeployVersion(workload.V2))
 	if err != nil {
 		return judge.Prediction{}, err
 	}
 	spec.Template = workload.V2
 	envelope := deployment.Explore(spec, deployment.Chaos{})
-	least, most := p.Fences()
+	lower, upper := p.PodBounds()
 
-	out := k.Prediction()
-	out.Definitions = append(out.Definitions, workload.GapDefinition())
-	out.Guards = append(out.Guards, outageGuard(k, in.Guards, least))
-	out.Claims = append(out.Claims, k.Ceiling(most, Drilled))
-	out.Claims = append(out.Claims, p.availability(k, least, in.On)...)
-	out.Claims = append(out.Claims, k.Moves(Drilled, 1))
-	out.Claims = append(out.Claims, k.PodsFollow(Drilled)...)
+	out := k.BasePrediction()
+	out.Definitions = append(out.Definitions, workload.OutageDefinition())
+	out.Guards = append(out.Guards, outageGuard(k, in.Guards, lower))
+	out.Claims = append(out.Claims, k.MaxPodsClaim(upper, UpdateWindow))
+	out.Claims = append(out.Claims, p.availabilityClaims(k, lower, in.Capabilities)...)
+	out.Claims = append(out.Claims, k.ScalingStepsClaim(UpdateWindow, 1))
+	out.Claims = append(out.Claims, k.PodCountClaims(UpdateWindow)...)
 	if p.RevisionHistoryLimit >= 2 { // otherwise the old ReplicaSet is cleaned up
-		out.Claims = append(out.Claims, k.Numbered(Drilled, map[string][]int{workload.V1: {1}, workload.V2: {0, 2}})...)
+		out.Claims = append(out.Claims, k.RevisionClaims(UpdateWindow, map[string][]int{workload.V1: {1}, workload.V2: {0, 2}})...)
 	}
 	if envelope.Enumerated && envelope.Unique {
-		out.Claims = append(out.Claims, k.Sequences(envelope.Orders, Drilled)...)
+		out.Claims = append(out.Claims, k.SizeSequenceClaims(envelope.Orders, UpdateWindow)...)
 	}
 	if p.Linger > 0 {
-		out.Claims = append(out.Claims, k.Existing(most, p.Replicas, Drilled))
+		out.Claims = append(out.Claims, k.ExistingPodsClaim(upper, p.Replicas, UpdateWindow))
 	}
 	if p.Flap {
-		out.Claims = append(out.Claims, p.flapping(k)...)
+		out.Claims = append(out.Claims, p.flappingClaims(k)...)
 	}
 	if p.Budget {
-		out.Definitions = append(out.Definitions, workload.BudgetDefinitions()...)
-		out.Claims = append(out.Claims, k.Final("budget", "the budget allows no disruption at the end, and stood in nobody's way: it binds evictions, not the Deployment",
-			workload.Allowed, series.Number(0), Drilled, deployment.RuleOld))
+		out.Definitions = append(out.Definitions, workload.PDBDefinitions()...)
+		out.Claims = append(out.Claims, k.FinalValueClaim("budget", "the budget allows no disruption at the end, and stood in nobody's way: it binds evictions, not the Deployment",
+			workload.DisruptionsAllowed, series.Number(0), UpdateWindow, deployment.RuleOld))
 	}
-	out.Claims = append(out.Claims, k.Ended(workload.V2, 1, 2, Drilled)...)
-	out.Claims = append(out.Claims, k.Still(p.Quiet.Std()))
-	if p.Sends(in.On) {
-		k.Requests(&out, p.Serving, p.Startup.Std(), in.Guards, Drilled)
+	out.Claims = append(out.Claims, k.FinalStateClaims(workload.V2, 1, 2, UpdateWindow)...)
+	out.Claims = append(out.Claims, k.SteadyStateClaim(p.Quiet.Std()))
+	if p.SendsRequests(in.Capabilities) {
+		k.AddRequestPredictions(&out, p.ServingParams, p.Startup.Std(), in.Guards, UpdateWindow)
 	}
 	if p.Strategy == workload.RollingUpdate {
-		out.Tables = append(out.Tables, k.FenceTable(1))
+		out.Tables = append(out.Tables, k.PodBoundsTable(1))
 	}
 	out.Tables = append(out.Tables, k.TraceTable(trace))
 	return out, nil
@@ -63,45 +63,45 @@ func (SingleReplicaRestartScenario) Predict(in scenario.Input) (judge.Prediction
 
 // outageGuard returns the guard that requires a ready pod at all times. It expects a violation if
 // the strategy allows zero available pods.
-func outageGuard(k workload.Key, limits map[string]float64, least int) judge.Guard {
+func outageGuard(k workload.ClaimBuilder, limits map[string]float64, lower int) judge.Guard {
 	expected := 0.0
-	if least == 0 {
+	if lower == 0 {
 		expected = 1
 	}
 	return judge.Guard{
-		ID: workload.Gap, Sentence: workload.GapSentence, Basis: k.Basis(deployment.RuleFenceposts, deployment.RuleOld),
-		Series: workload.Gap, Limit: limits[workload.Gap], Expected: &expected, Window: Drilled,
+		ID: workload.OutageGuard, Sentence: workload.OutageDescription, Basis: k.SourceRefs(deployment.RuleFenceposts, deployment.RuleOld),
+		Series: workload.OutageGuard, Limit: limits[workload.OutageGuard], Expected: &expected, Window: UpdateWindow,
 	}
 }
 
 // availabilityClaims claims the minimum availability or, if that is zero, the duration of the
 // outage.
-func (p *SingleReplicaRestartParams) availability(k workload.Key, least int, on cluster.Capabilities) []judge.Claim {
-	if least > 0 {
-		return append(k.Floor(least, Drilled), k.OldGoesLast(Drilled))
+func (p *SingleReplicaRestartParams) availabilityClaims(k workload.ClaimBuilder, lower int, on cluster.Capabilities) []judge.Claim {
+	if lower > 0 {
+		return append(k.MinAvailableClaims(lower, UpdateWindow), k.OldPodRemovedLastClaim(UpdateWindow))
 	}
-	return []judge.Claim{k.NoneReady(Drilled), p.outage(k, on)}
+	return []judge.Claim{k.NoReadyPodClaim(UpdateWindow), p.outageClaim(k, on)}
 }
 
 // outageClaim bounds the time without a ready pod. The new pod is created only after the old one is
 // deleted or, with Recreate, after it has exited.
-func (p *SingleReplicaRestartParams) outage(k workload.Key, on cluster.Capabilities) judge.Claim {
+func (p *SingleReplicaRestartParams) outageClaim(k workload.ClaimBuilder, on cluster.Capabilities) judge.Claim {
 	low := p.Startup.Std()
 	if p.Strategy == workload.Recreate {
 		low += p.Linger.Std()
 	}
-	high := low + workload.Reaction + lingerGrain(p.Linger.Std())
+	high := low + workload.MaxReactionTime + lingerTolerance(p.Linger.Std())
 	if on.Has(cluster.Kubelet) {
-		high += workload.PodStart
+		high += workload.MaxPodStartTime
 		if p.Strategy == workload.Recreate {
-			low, high = low+p.PreStop.Std(), high+p.Ending()
+			low, high = low+p.PreStop.Std(), high+p.TerminationTime()
 		}
 	}
-	return k.Outage(low, high, Drilled)
+	return k.OutageDurationClaim(low, high, UpdateWindow)
 }
 
 // lingerTolerance returns how much later than configured a lingering simulated pod may disappear.
-func lingerGrain(linger time.Duration) time.Duration {
+func lingerTolerance(linger time.Duration) time.Duration {
 	if linger == 0 {
 		return 0
 	}
@@ -110,13 +110,13 @@ func lingerGrain(linger time.Duration) time.Duration {
 
 // flappingClaims claims that losing readiness restarts minReadySeconds: the pod is not available
 // until it has been ready for that long without interruption.
-func (p *SingleReplicaRestartParams) flapping(k workload.Key) []judge.Claim {
+func (p *SingleReplicaRestartParams) flappingClaims(k workload.ClaimBuilder) []judge.Claim {
 	bounds := k.Rules.AvailableBounds(p.MinReadySeconds)
 	flap := series.Window{From: StepFlap, To: StepFlap}
 	return []judge.Claim{
-		k.Never("flap-available", "a pod whose readiness flaps does not become available", workload.AvailableOf(workload.V2), flap, deployment.RuleAvailable),
-		k.Took("steady-available", "the pod is available minReadySeconds after it became ready for good",
-			workload.ReadyOf(workload.V2), workload.AvailableOf(workload.V2), bounds.NotBefore, bounds.By+workload.Reaction,
-			series.Window{From: StepSteady, To: workload.StepSettle}, deployment.RuleAvailable),
+		k.AlwaysZeroClaim("flap-available", "a pod whose readiness flaps does not become available", workload.AvailableOf(workload.V2), flap, deployment.RuleAvailable),
+		k.DelayClaim("steady-available", "the pod is available minReadySeconds after it became ready for good",
+			workload.ReadyOf(workload.V2), workload.AvailableOf(workload.V2), bounds.NotBefore, bounds.By+workload.MaxReactionTime,
+			series.Window{From: StepStaysReady, To: workload.StepSettle}, deployment.RuleAvailable),
 	}
 }

@@ -20,7 +20,7 @@ func with(t *testing.T, text string) any {
 }
 
 // TestPredictedPeakErrorRate checks the error guard's expected value on real pods, in percent.
-func TestWorstSecondOfRequests(t *testing.T) {
+func TestPredictedPeakErrorRate(t *testing.T) {
 	t.Parallel()
 	none, all := 0.0, 100.0
 	for name, c := range map[string]struct {
@@ -35,7 +35,7 @@ func TestWorstSecondOfRequests(t *testing.T) {
 		"Recreate: all of a second":           {`{"strategy":"Recreate","preStop":"3s"}`, &all},
 		"pods that refuse some by themselves": {`{"preStop":"3s","concurrency":1}`, nil},
 	} {
-		p, err := deployments.SingleReplicaRestartScenario{}.Predict(scenario.Input{Params: with(t, c.params), On: cluster.Offered(cluster.Kind)})
+		p, err := deployments.SingleReplicaRestartScenario{}.Predict(scenario.Input{Params: with(t, c.params), Capabilities: cluster.CapabilitiesOf(cluster.Kind)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -50,10 +50,10 @@ func TestWorstSecondOfRequests(t *testing.T) {
 	}
 }
 
-func TestFlapNeedsWhatRealPodsDoNotOffer(t *testing.T) {
+func TestFlapRequiresScriptedReadiness(t *testing.T) {
 	t.Parallel()
 	needs := deployments.SingleReplicaRestartScenario{}.Needs(with(t, `{"minReadySeconds":4,"flap":true}`))
-	if missing := cluster.Offered(cluster.Kind).Missing(needs); len(missing) != 1 || missing[0] != cluster.ScriptedReadiness {
+	if missing := cluster.CapabilitiesOf(cluster.Kind).Missing(needs); len(missing) != 1 || missing[0] != cluster.ScriptedReadiness {
 		t.Errorf("kind lacks %v", missing)
 	}
 }

@@ -15,7 +15,7 @@ import (
 var refused = recording.Failure{Cause: recording.Refused, Text: "connection refused"}
 
 // servedBy returns the intervals in which one version served all requests without a failure.
-func answered(tp *enginetest.Tape, intervals []int, version string) []int {
+func servedBy(tp *enginetest.Recording, intervals []int, version string) []int {
 	var out []int
 	for _, i := range intervals {
 		tr := tp.Facts[i].Traffic
@@ -27,7 +27,7 @@ func answered(tp *enginetest.Tape, intervals []int, version string) []int {
 }
 
 // allFailed returns the intervals in which every request failed.
-func lost(tp *enginetest.Tape, intervals []int) []int {
+func allFailed(tp *enginetest.Recording, intervals []int) []int {
 	var out []int
 	for _, i := range intervals {
 		if tr := tp.Facts[i].Traffic; len(tr.Answers) == 0 && len(tr.Failures) > 0 {
@@ -38,11 +38,11 @@ func lost(tp *enginetest.Tape, intervals []int) []int {
 }
 
 // turnIntoSuccesses replaces the failures in the intervals with responses from a version.
-func mend(tp *enginetest.Tape, intervals []int, version string) {
+func turnIntoSuccesses(tp *enginetest.Recording, intervals []int, version string) {
 	for _, i := range intervals {
 		tr := *tp.Facts[i].Traffic
 		for _, f := range tr.Failures {
-			tr.Answers = append(tr.Answers, recording.Answer{Version: version, Pod: version + "-doctored", N: f.N})
+			tr.Answers = append(tr.Answers, recording.PodResponses{Version: version, Pod: version + "-doctored", N: f.N})
 		}
 		tr.Failures = nil
 		tp.Facts[i].Traffic = &tr
@@ -51,10 +51,10 @@ func mend(tp *enginetest.Tape, intervals []int, version string) {
 
 // dropSucceededEvents removes the events in which a v1 pod has phase Succeeded, so that it appears
 // to run until it is deleted.
-func neverEnded(tp *enginetest.Tape) {
+func dropSucceededEvents(tp *enginetest.Recording) {
 	for i := len(tp.Facts) - 1; i >= 0; i-- {
 		o := tp.Facts[i].Object
-		if o != nil && o.Resource == workload.Pods && o.Change == recording.Modified && tp.Is(i, of("v1", func(v *series.View) bool { return v.Status.Phase == "Succeeded" })) {
+		if o != nil && o.Resource == workload.Pods && o.Change == recording.Modified && tp.Matches(i, of("v1", func(v *series.View) bool { return v.Status.Phase == "Succeeded" })) {
 			tp.Drop(i)
 		}
 	}
@@ -64,42 +64,42 @@ func TestSingleReplicaTamperedRequestsBreakClaims(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		recording string
-		alter     func(tp *enginetest.Tape)
+		alter     func(tp *enginetest.Recording)
 		claim     string
 	}{
-		"a request is lost although the pod served on": {"kind-preStop", func(tp *enginetest.Tape) {
-			tp.Fail(answered(tp, settling(tp), "v2")[:1], "v2", refused, 1)
+		"a request is lost although the pod served on": {"kind-preStop", func(tp *enginetest.Recording) {
+			tp.FailRequests(servedBy(tp, updateIntervals(tp), "v2")[:1], "v2", refused, 1)
 		}, "lost"},
-		"more are lost than are led to a pod that ends": {"kind-drain", func(tp *enginetest.Tape) {
-			tp.Fail(settling(tp), "v1", refused, 10)
-			tp.Fail(settling(tp), "v2", refused, 10)
+		"more are lost than are led to a pod that ends": {"kind-drain", func(tp *enginetest.Recording) {
+			tp.FailRequests(updateIntervals(tp), "v1", refused, 10)
+			tp.FailRequests(updateIntervals(tp), "v2", refused, 10)
 		}, "lost"},
-		"a request is lost before the pod is deleted": {"kind-drain", func(tp *enginetest.Tape) {
-			tp.Fail(answered(tp, settling(tp), "v1")[:1], "v1", refused, 1)
+		"a request is lost before the pod is deleted": {"kind-drain", func(tp *enginetest.Recording) {
+			tp.FailRequests(servedBy(tp, updateIntervals(tp), "v1")[:1], "v1", refused, 1)
 		}, "lost-only-then"},
-		"a request is lost long after the pod is gone": {"kind-drain", func(tp *enginetest.Tape) {
-			tp.Fail(tp.During(workload.StepQuiet, tp.Requests(driver.HTTP))[40:41], "v2", refused, 1)
+		"a request is lost long after the pod is gone": {"kind-drain", func(tp *enginetest.Recording) {
+			tp.FailRequests(tp.RequestsDuring(workload.StepQuiet, tp.Requests(driver.HTTPClient))[40:41], "v2", refused, 1)
 		}, "lost-only-then"},
-		"a request is lost while the pod sleeps before SIGTERM": {"kind-preStop-and-no-surge", func(tp *enginetest.Tape) {
-			tp.Fail(answered(tp, settling(tp), "v1")[5:6], "v1", refused, 1)
+		"a request is lost while the pod sleeps before SIGTERM": {"kind-preStop-and-no-surge", func(tp *enginetest.Recording) {
+			tp.FailRequests(servedBy(tp, updateIntervals(tp), "v1")[5:6], "v1", refused, 1)
 		}, "lost-only-then"},
-		"too few are lost in an outage": {"kind-exit-and-no-surge", func(tp *enginetest.Tape) {
-			mend(tp, settling(tp), "v1")
+		"too few are lost in an outage": {"kind-exit-and-no-surge", func(tp *enginetest.Recording) {
+			turnIntoSuccesses(tp, updateIntervals(tp), "v1")
 		}, "lost"},
-		"a request is answered while no pod serves": {"kind-exit-and-no-surge", func(tp *enginetest.Tape) {
-			gone := lost(tp, settling(tp))
-			mend(tp, gone[len(gone)/2:len(gone)/2+1], "v2")
+		"a request is answered while no pod serves": {"kind-exit-and-no-surge", func(tp *enginetest.Recording) {
+			gone := allFailed(tp, updateIntervals(tp))
+			turnIntoSuccesses(tp, gone[len(gone)/2:len(gone)/2+1], "v2")
 		}, "unserved"},
-		"v2 answers before it has a ready pod": {"kind-drain", func(tp *enginetest.Tape) {
-			tp.MoveAnswers(answered(tp, settling(tp), "v1")[:1], "v1", "v2", 1)
+		"v2 answers before it has a ready pod": {"kind-drain", func(tp *enginetest.Recording) {
+			tp.MoveResponses(servedBy(tp, updateIntervals(tp), "v1")[:1], "v1", "v2", 1)
 		}, "answers-v2"},
-		"v1 answers after its pod has ended": {"kind-drain", func(tp *enginetest.Tape) {
-			tp.MoveAnswers(tp.During(workload.StepQuiet, tp.Requests(driver.HTTP))[:1], "v2", "v1", 1)
+		"v1 answers after its pod has ended": {"kind-drain", func(tp *enginetest.Recording) {
+			tp.MoveResponses(tp.RequestsDuring(workload.StepQuiet, tp.Requests(driver.HTTPClient))[:1], "v2", "v1", 1)
 		}, "answers-v1"},
-		"Recreate makes a new pod while the old one runs": {"kind-Recreate-and-lingering", neverEnded, "moves"},
-		"more pods run than Recreate allows":              {"kind-Recreate-and-lingering", neverEnded, "existing"},
+		"Recreate makes a new pod while the old one runs": {"kind-Recreate-and-lingering", dropSucceededEvents, "moves"},
+		"more pods run than Recreate allows":              {"kind-Recreate-and-lingering", dropSucceededEvents, "existing"},
 	} {
-		enginetest.AlterBreaks(t, name, "testdata/single-replica-restart/"+c.recording, c.alter, c.claim)
+		enginetest.AssertTamperingBreaks(t, name, "testdata/single-replica-restart/"+c.recording, c.alter, c.claim)
 	}
 }
 
@@ -108,7 +108,7 @@ func TestSingleReplicaIsInconclusiveIfClientDies(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"kind-preStop", "kind-drain", "kind-preStop-and-no-surge"} {
 		tp := enginetest.Load(t, "testdata/single-replica-restart/"+name)
-		tp.Dies(driver.HTTP, len(tp.Requests(driver.HTTP))/2)
+		tp.TruncateClient(driver.HTTPClient, len(tp.Requests(driver.HTTPClient))/2)
 		v := tp.Verdict()
 		if v.Outcome != judge.Undecided {
 			t.Errorf("%s: %s: %q", name, v.Outcome, v.Reasons)
@@ -123,5 +123,5 @@ func TestSingleReplicaIsInconclusiveIfClientDies(t *testing.T) {
 
 func TestSingleReplicaKindRecordingsPass(t *testing.T) {
 	t.Parallel()
-	enginetest.Pass(t, "testdata/single-replica-restart/kind-drain", "testdata/single-replica-restart/kind-preStop", "testdata/single-replica-restart/kind-exit-and-no-surge", "testdata/single-replica-restart/kind-preStop-and-no-surge", "testdata/single-replica-restart/kind-Recreate-and-lingering")
+	enginetest.AssertPass(t, "testdata/single-replica-restart/kind-drain", "testdata/single-replica-restart/kind-preStop", "testdata/single-replica-restart/kind-exit-and-no-surge", "testdata/single-replica-restart/kind-preStop-and-no-surge", "testdata/single-replica-restart/kind-Recreate-and-lingering")
 }

@@ -21,34 +21,36 @@ func of(version string, match func(v *series.View) bool) func(*recording.Object,
 	}
 }
 
-func ready(v *series.View) bool { return v.Is("Ready", "True") && v.Metadata.DeletionTimestamp == "" }
+func ready(v *series.View) bool {
+	return v.HasCondition("Ready", "True") && v.Metadata.DeletionTimestamp == ""
+}
 
 func TestSingleReplicaTamperedRecordingsBreakClaims(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		recording string
-		alter     func(tp *enginetest.Tape)
+		alter     func(tp *enginetest.Recording)
 		claim     string
 	}{
-		"the old pod is removed early": {"defaults", func(tp *enginetest.Tape) {
+		"the old pod is removed early": {"defaults", func(tp *enginetest.Recording) {
 			i := tp.Insert(tp.StepBegin(workload.StepSettle), tp.Find(workload.Pods, 0, of("v1", ready)), func(o *recording.Object) { o.Change = recording.Modified })
 			tp.Set(i, "2026-01-01T00:00:00Z", "metadata", "deletionTimestamp")
 		}, "old-goes-last"},
-		"the old pod is gone before the new one is ready": {"defaults", func(tp *enginetest.Tape) {
+		"the old pod is gone before the new one is ready": {"defaults", func(tp *enginetest.Recording) {
 			tp.Insert(tp.StepBegin(workload.StepSettle), tp.Find(workload.Pods, 0, of("v1", ready)), func(o *recording.Object) { o.Change = recording.Deleted })
 		}, "floor-pods"},
-		"two new pods are wanted": {"defaults", func(tp *enginetest.Tape) {
+		"two new pods are wanted": {"defaults", func(tp *enginetest.Recording) {
 			tp.Set(tp.Find(workload.ReplicaSets, 0, of("v2", func(v *series.View) bool { return *v.Spec.Replicas == 1 })), 2, "spec", "replicas")
 		}, "ceiling"},
-		"the old ReplicaSet is scaled down first": {"defaults", func(tp *enginetest.Tape) {
+		"the old ReplicaSet is scaled down first": {"defaults", func(tp *enginetest.Recording) {
 			at := tp.Find(workload.ReplicaSets, 0, of("v2", func(v *series.View) bool { return true }))
 			tp.Insert(at, tp.Find(workload.ReplicaSets, 0, of("v1", func(v *series.View) bool { return *v.Spec.Replicas == 0 })), func(*recording.Object) {})
 		}, "moves"},
-		"the outage is over too soon": {"no-surge", func(tp *enginetest.Tape) {
+		"the outage is over too soon": {"no-surge", func(tp *enginetest.Recording) {
 			i := tp.Find(workload.Pods, 0, of("v2", func(*series.View) bool { return true }))
 			tp.Insert(i, tp.Find(workload.Pods, 0, of("v2", ready)), func(*recording.Object) {})
 		}, "outage"},
-		"there is no outage": {"no-surge", func(tp *enginetest.Tape) {
+		"there is no outage": {"no-surge", func(tp *enginetest.Recording) {
 			for i := len(tp.Facts) - 1; i >= 0; i-- {
 				if o := tp.Facts[i].Object; o != nil && o.Resource == workload.Pods && o.Change == recording.Deleted {
 					tp.Drop(i)
@@ -60,34 +62,34 @@ func TestSingleReplicaTamperedRecordingsBreakClaims(t *testing.T) {
 				}
 			}
 		}, "none-ready"},
-		"Recreate does not wait for the old pod": {"Recreate-and-lingering", func(tp *enginetest.Tape) {
+		"Recreate does not wait for the old pod": {"Recreate-and-lingering", func(tp *enginetest.Recording) {
 			at := tp.Find(workload.Pods, 0, of("v1", func(v *series.View) bool { return v.Metadata.DeletionTimestamp != "" }))
 			tp.Insert(at, tp.Find(workload.Pods, 0, of("v2", ready)), func(*recording.Object) {})
 		}, "outage"},
-		"a flapping pod is available": {"flapping", func(tp *enginetest.Tape) {
+		"a flapping pod is available": {"flapping", func(tp *enginetest.Recording) {
 			i := tp.Find(workload.ReplicaSets, 0, of("v2", func(v *series.View) bool { return v.Status.ReadyReplicas == 1 }))
 			tp.Set(i, 1, "status", "availableReplicas")
 		}, "flap-available"},
-		"a pod that is ready for good is available at once": {"flapping", func(tp *enginetest.Tape) {
+		"a pod that is ready for good is available at once": {"flapping", func(tp *enginetest.Recording) {
 			i, n := -1, 0
-			for begin := tp.StepBegin(deployments.StepSteady); i < begin; n++ {
+			for begin := tp.StepBegin(deployments.StepStaysReady); i < begin; n++ {
 				i = tp.Find(workload.ReplicaSets, n, of("v2", func(v *series.View) bool { return v.Status.ReadyReplicas == 1 }))
 			}
 			tp.Set(i, 1, "status", "availableReplicas")
 		}, "steady-available"},
-		"the budget allows a disruption": {"a-budget-beside-it", func(tp *enginetest.Tape) {
+		"the budget allows a disruption": {"a-budget-beside-it", func(tp *enginetest.Recording) {
 			for i, f := range tp.Facts {
-				if f.Object != nil && f.Object.Resource == workload.Budgets {
+				if f.Object != nil && f.Object.Resource == workload.PDBs {
 					tp.Set(i, 1, "status", "disruptionsAllowed")
 				}
 			}
 		}, "budget"},
 	} {
-		enginetest.AlterBreaks(t, name, "testdata/single-replica-restart/"+c.recording, c.alter, c.claim)
+		enginetest.AssertTamperingBreaks(t, name, "testdata/single-replica-restart/"+c.recording, c.alter, c.claim)
 	}
 }
 
 func TestSingleReplicaRecordingsPass(t *testing.T) {
 	t.Parallel()
-	enginetest.Pass(t, "testdata/single-replica-restart/defaults", "testdata/single-replica-restart/no-surge", "testdata/single-replica-restart/flapping", "testdata/single-replica-restart/Recreate-and-lingering", "testdata/single-replica-restart/a-budget-beside-it")
+	enginetest.AssertPass(t, "testdata/single-replica-restart/defaults", "testdata/single-replica-restart/no-surge", "testdata/single-replica-restart/flapping", "testdata/single-replica-restart/Recreate-and-lingering", "testdata/single-replica-restart/a-budget-beside-it")
 }

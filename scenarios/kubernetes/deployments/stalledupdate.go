@@ -10,7 +10,7 @@ import (
 
 // StalledUpdateParams holds the parameters of the stalled-update scenario.
 type StalledUpdateParams struct {
-	workload.Deployment
+	workload.DeploymentParams
 	Ready      int               `json:"ready" min:"0" max:"2000" doc:"pods of the new version that become ready before the update stalls"`
 	NoRollback scenario.Duration `json:"noRollback" min:"1s" doc:"how long after the deadline nothing may be rolled back"`
 	Quiet      scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
@@ -36,34 +36,34 @@ func (StalledUpdateScenario) Needs(any) cluster.Capabilities {
 	return cluster.Capabilities{cluster.ScriptedReadiness}
 }
 
-func (StalledUpdateScenario) Guards() map[string]string { return workload.GuardNames() }
+func (StalledUpdateScenario) Guards() map[string]string { return workload.GuardDescriptions() }
 
 func (StalledUpdateScenario) Components(cluster.Capabilities) []string { return nil }
 
 func (StalledUpdateScenario) Defaults() any {
 	d := workload.DefaultDeployment(10)
 	d.ProgressDeadlineSeconds = 10
-	return &StalledUpdateParams{Deployment: d, NoRollback: scenario.Duration(10 * time.Second), Quiet: workload.Quiet}
+	return &StalledUpdateParams{DeploymentParams: d, NoRollback: scenario.Duration(10 * time.Second), Quiet: workload.DefaultQuietPeriod}
 }
 
 func (StalledUpdateScenario) Check(params any, _ map[string]string) error {
 	p := params.(*StalledUpdateParams)
 	if p.Replicas == 0 {
-		return scenario.Refuse("replicas", "an update without pods does not stall, expected at least 1")
+		return scenario.NewFieldError("replicas", "an update without pods does not stall, expected at least 1")
 	}
 	if p.Ready >= p.Replicas {
-		return scenario.Refuse("ready", "%d pods of %d make the update complete, expected fewer", p.Ready, p.Replicas)
+		return scenario.NewFieldError("ready", "%d pods of %d make the update complete, expected fewer", p.Ready, p.Replicas)
 	}
-	return p.Deployment.Check()
+	return p.DeploymentParams.Check()
 }
 
 // Exclusive reports whether the Deployment is large enough to need a dedicated cluster.
 func (StalledUpdateScenario) Exclusive(params any) bool {
-	return workload.Crowd(params.(*StalledUpdateParams).Replicas)
+	return workload.NeedsDedicatedCluster(params.(*StalledUpdateParams).Replicas)
 }
 
-func (StalledUpdateScenario) Expected(params any) time.Duration {
+func (StalledUpdateScenario) ExpectedDuration(params any) time.Duration {
 	p := params.(*StalledUpdateParams)
 	deadline := time.Duration(p.ProgressDeadlineSeconds) * time.Second
-	return 10*time.Second + workload.PodTime(2*p.Replicas) + deadline + p.NoRollback.Std() + p.Linger.Std() + p.Quiet.Std()
+	return 10*time.Second + workload.EstimatePodTime(2*p.Replicas) + deadline + p.NoRollback.Std() + p.Linger.Std() + p.Quiet.Std()
 }

@@ -19,54 +19,54 @@ var (
 )
 
 // deadlineExceeded is the value of the Progressing condition after the progress deadline.
-const stuck = "False/ProgressDeadlineExceeded"
+const deadlineExceeded = "False/ProgressDeadlineExceeded"
 
 // Predict simulates the update until it stalls, and then the undo.
 func (StalledUpdateScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*StalledUpdateParams)
-	k := workload.NewKey(p.Deployment, in, workload.V1, workload.V2)
+	k := workload.NewClaimBuilder(p.DeploymentParams, in, workload.V1, workload.V2)
 	stall := deployment.DeployLimited(workload.V2, p.Ready)
-	stalled, err := deployment.Play(p.Spec(), stall)
+	stalled, err := deployment.Simulate(p.ModelSpec(), stall)
 	if err != nil {
 		return judge.Prediction{}, err
 	}
-	whole, err := deployment.Play(p.Spec(), stall, deployment.DeployAt(workload.V1))
+	whole, err := deployment.Simulate(p.ModelSpec(), stall, deployment.DeployVersion(workload.V1))
 	if err != nil {
 		return judge.Prediction{}, err
 	}
-	least, most := p.Fences()
-	out := k.Prediction()
-	out.Claims = append(out.Claims, k.Ceiling(most, StalledWindow))
-	out.Claims = append(out.Claims, k.Floor(least, StalledWindow)...)
-	out.Definitions = append(out.Definitions, workload.ShortDefinition(least))
-	out.Guards = k.Guards(in.Guards, most, UndoWindow)
-	out.Claims = append(out.Claims, k.Moves(Drilled, 1))
-	out.Claims = append(out.Claims, k.PodsFollow(Drilled)...)
-	out.Claims = append(out.Claims, p.stall(k, stalled.Final())...)
-	out.Claims = append(out.Claims, p.deadline(k, stalled)...)
-	out.Claims = append(out.Claims, p.noRollback(k))
-	out.Claims = append(out.Claims, p.undo(k)...)
-	out.Claims = append(out.Claims, k.Ended(workload.V1, p.Replicas, 3, Drilled)...)
-	out.Claims = append(out.Claims, k.Still(p.Quiet.Std()))
+	lower, upper := p.PodBounds()
+	out := k.BasePrediction()
+	out.Claims = append(out.Claims, k.MaxPodsClaim(upper, StalledWindow))
+	out.Claims = append(out.Claims, k.MinAvailableClaims(lower, StalledWindow)...)
+	out.Definitions = append(out.Definitions, workload.ShortfallDefinition(lower))
+	out.Guards = k.Guards(in.Guards, upper, UndoWindow)
+	out.Claims = append(out.Claims, k.ScalingStepsClaim(UpdateWindow, 1))
+	out.Claims = append(out.Claims, k.PodCountClaims(UpdateWindow)...)
+	out.Claims = append(out.Claims, p.stallClaims(k, stalled.Final())...)
+	out.Claims = append(out.Claims, p.deadlineClaims(k, stalled)...)
+	out.Claims = append(out.Claims, p.noRollbackClaim(k))
+	out.Claims = append(out.Claims, p.undoClaims(k)...)
+	out.Claims = append(out.Claims, k.FinalStateClaims(workload.V1, p.Replicas, 3, UpdateWindow)...)
+	out.Claims = append(out.Claims, k.SteadyStateClaim(p.Quiet.Std()))
 	out.Tables = append(out.Tables, k.TraceTable(whole))
 	return out, nil
 }
 
 // stallClaims claims the exact ReplicaSet sizes at which the update stalls.
-func (p *StalledUpdateParams) stall(k workload.Key, at deployment.Row) []judge.Claim {
+func (p *StalledUpdateParams) stallClaims(k workload.ClaimBuilder, at deployment.Row) []judge.Claim {
 	var out []judge.Claim
 	for _, v := range k.Versions {
-		out = append(out, k.Final("stalled-"+v, "the wanted size of "+v+" where the update stalls", workload.Wanted(v),
+		out = append(out, k.FinalValueClaim("stalled-"+v, "the wanted size of "+v+" where the update stalls", workload.DesiredReplicasOf(v),
 			series.Number(float64(at.Version(v).Replicas)), StalledWindow,
 			deployment.RuleNewSize, deployment.RuleOld))
 	}
-	return append(out, k.Final("stalled-available", "available pods where the update stalls", workload.Available,
+	return append(out, k.FinalValueClaim("stalled-available", "available pods where the update stalls", workload.Available,
 		series.Number(float64(at.Available)), StalledWindow, deployment.RuleOld))
 }
 
 // deadlineClaims claims that Progressing becomes False progressDeadlineSeconds after the last
 // progress. The last progress is the status update that follows the last ReplicaSet scaling.
-func (p *StalledUpdateParams) deadline(k workload.Key, stalled deployment.Trace) []judge.Claim {
+func (p *StalledUpdateParams) deadlineClaims(k workload.ClaimBuilder, stalled deployment.Trace) []judge.Claim {
 	bounds, ok := deployment.DeadlineBounds(p.ProgressDeadlineSeconds)
 	if !ok {
 		return nil
@@ -74,18 +74,18 @@ func (p *StalledUpdateParams) deadline(k workload.Key, stalled deployment.Trace)
 	window := series.Window{From: workload.StepUpdate, To: StepDeadline}
 	return []judge.Claim{{
 		ID: "deadline", Sentence: fmt.Sprintf("Progressing is False %d s after the last progress, and not before", p.ProgressDeadlineSeconds),
-		Basis: append(k.Basis(deployment.RuleTimedOut, deployment.RuleProgressing, deployment.RuleRequeue), "timestamps of whole seconds, and what the control loops need"),
+		Basis: append(k.SourceRefs(deployment.RuleTimedOut, deployment.RuleProgressing, deployment.RuleRequeue), "timestamps of whole seconds, and what the control loops need"),
 		Check: judge.Within{
 			From: lastWrite(stalled),
-			To:   judge.Cond{Series: workload.Progressing, Op: judge.Equal, Value: series.Text(stuck)},
-			Min:  bounds.NotBefore, Max: bounds.By + p.availability() + workload.Reaction, Window: window,
+			To:   judge.Cond{Series: workload.Progressing, Op: judge.Equal, Value: series.Text(deadlineExceeded)},
+			Min:  bounds.NotBefore, Max: bounds.By + p.availabilityDelay() + workload.MaxReactionTime, Window: window,
 		},
 	}}
 }
 
 // availabilityDelay returns how much later the last progress occurs if some new pods become
 // available, which happens minReadySeconds after the last scaling.
-func (p *StalledUpdateParams) availability() time.Duration {
+func (p *StalledUpdateParams) availabilityDelay() time.Duration {
 	if p.Ready == 0 {
 		return 0
 	}
@@ -96,22 +96,22 @@ func (p *StalledUpdateParams) availability() time.Duration {
 func lastWrite(trace deployment.Trace) judge.Cond {
 	writes := trace.Writes()
 	last := writes[len(writes)-1]
-	return judge.Cond{Series: workload.Wanted(last.Version), Op: judge.Equal, Value: series.Number(float64(last.To))}
+	return judge.Cond{Series: workload.DesiredReplicasOf(last.Version), Op: judge.Equal, Value: series.Number(float64(last.To))}
 }
 
 // noRollbackClaim claims that the controller only reports the exceeded deadline and changes
 // nothing.
-func (p *StalledUpdateParams) noRollback(k workload.Key) judge.Claim {
+func (p *StalledUpdateParams) noRollbackClaim(k workload.ClaimBuilder) judge.Claim {
 	of := []string{workload.Template, workload.Revision, workload.Progressing}
 	for _, v := range k.Versions {
-		of = append(of, workload.Wanted(v), workload.LiveOf(v))
+		of = append(of, workload.DesiredReplicasOf(v), workload.NonTerminatingOf(v))
 	}
 	return judge.Claim{
 		ID: "no-rollback", Sentence: "after the deadline nothing is rolled back, and nothing else moves",
-		Basis: k.Basis(deployment.RuleTimedOut),
+		Basis: k.SourceRefs(deployment.RuleTimedOut),
 		Check: judge.Quiet{
 			Of: of, For: p.NoRollback.Std(), Window: series.Window{From: StepNoRollback, To: StepNoRollback},
-			Proof: &judge.Proof{ // processing the undo proves that the controller was alive
+			Proof: &judge.LivenessProof{ // processing the undo proves that the controller was alive
 				Cond:   judge.Cond{Series: workload.Revision, Op: judge.Equal, Value: series.Text("3")},
 				Window: series.Window{From: StepUndo, To: workload.StepSettle},
 			},
@@ -120,22 +120,22 @@ func (p *StalledUpdateParams) noRollback(k workload.Key) judge.Claim {
 }
 
 // undoClaims claims that the undo gives v1's ReplicaSet the next revision number.
-func (p *StalledUpdateParams) undo(k workload.Key) []judge.Claim {
+func (p *StalledUpdateParams) undoClaims(k workload.ClaimBuilder) []judge.Claim {
 	revision := func(id, version string, want ...int) judge.Claim {
 		return judge.Claim{
-			ID: id, Sentence: "the ReplicaSet of " + version + " has exactly these revisions", Basis: k.Basis(deployment.RuleRevision),
-			Check: judge.Sequence{Of: workload.RevisionOf(version), Want: judge.Numbers(want...), Window: Drilled},
+			ID: id, Sentence: "the ReplicaSet of " + version + " has exactly these revisions", Basis: k.SourceRefs(deployment.RuleRevision),
+			Check: judge.Sequence{Of: workload.RevisionOf(version), Want: judge.Numbers(want...), Window: UpdateWindow},
 		}
 	}
 	return []judge.Claim{
 		revision("revisions-v1", workload.V1, 1, 3),
-		revision("revisions-v2", workload.V2, p.abandoned()...),
+		revision("revisions-v2", workload.V2, p.v2Revisions()...),
 	}
 }
 
 // v2Revisions returns the revisions of v2's ReplicaSet, with 0 while it does not exist. With
 // revisionHistoryLimit 0, it is deleted after the undo.
-func (p *StalledUpdateParams) abandoned() []int {
+func (p *StalledUpdateParams) v2Revisions() []int {
 	if p.RevisionHistoryLimit == 0 {
 		return []int{0, 2, 0}
 	}

@@ -21,8 +21,8 @@ const created = http.StatusCreated
 
 // evict requests a pod's eviction and returns the status code. If the eviction is granted, it waits
 // until the pod is gone.
-func (r *run) evict(ctx context.Context, name string) (code int, err error) {
-	if code, err = r.ask(ctx, name); code != created {
+func (r *scriptRun) evict(ctx context.Context, name string) (code int, err error) {
+	if code, err = r.requestEviction(ctx, name); code != created {
 		return code, err
 	}
 	return code, r.st.Recorder.WaitGone(ctx, workload.Pods, r.st.Namespace, name)
@@ -30,7 +30,7 @@ func (r *run) evict(ctx context.Context, name string) (code int, err error) {
 
 // requestEviction sends one eviction request, with the pod's own grace period. A refusal by an
 // exhausted PDB has no Retry-After header, so client-go does not retry it.
-func (r *run) ask(ctx context.Context, name string) (code int, err error) {
+func (r *scriptRun) requestEviction(ctx context.Context, name string) (code int, err error) {
 	err = r.st.Kube.PolicyV1().Evictions(r.st.Namespace).Evict(ctx, &policyv1.Eviction{
 		ObjectMeta: metav1.ObjectMeta{Namespace: r.st.Namespace, Name: name},
 	})
@@ -44,7 +44,7 @@ func (r *run) ask(ctx context.Context, name string) (code int, err error) {
 	return 0, fmt.Errorf("evicting %s: %w", name, err)
 }
 
-func (r *run) makeNode(suffix string) func(context.Context) error {
+func (r *scriptRun) makeNode(suffix string) func(context.Context) error {
 	return func(ctx context.Context) error {
 		n, err := node(r.st.Namespace, suffix)
 		if err != nil {
@@ -56,8 +56,8 @@ func (r *run) makeNode(suffix string) func(context.Context) error {
 
 // cordon marks the node unschedulable, as `kubectl drain` does first. It creates the spare node
 // only now, so that all pods were scheduled to the drained node.
-func (r *run) cordon(ctx context.Context) error {
-	if err := r.makeNode(refugeSuffix)(ctx); err != nil {
+func (r *scriptRun) cordon(ctx context.Context) error {
+	if err := r.makeNode(spareSuffix)(ctx); err != nil {
 		return err
 	}
 	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: nodeName(r.st.Namespace, drainedSuffix)}}
@@ -66,7 +66,7 @@ func (r *run) cordon(ctx context.Context) error {
 
 // podsOnNode returns the pods on the node to be drained. They all belong to the Deployment, so
 // `kubectl drain` would skip none.
-func (r *run) onNode(ctx context.Context) ([]string, error) {
+func (r *scriptRun) podsOnNode(ctx context.Context) ([]string, error) {
 	list, err := r.st.Kube.CoreV1().Pods(r.st.Namespace).List(ctx, metav1.ListOptions{
 		FieldSelector: fields.OneTermEqualSelector("spec.nodeName", nodeName(r.st.Namespace, drainedSuffix)).String(),
 	})
@@ -83,23 +83,23 @@ func (r *run) onNode(ctx context.Context) ([]string, error) {
 // drain evicts the node's remaining pods in rounds. Unlike kubectl, it evicts one pod at a time and
 // starts a round only when the previous round's replacements are ready, which makes the order of
 // responses predictable.
-func (r *run) drain(ctx context.Context) error {
-	left, err := r.onNode(ctx)
+func (r *scriptRun) drain(ctx context.Context) error {
+	left, err := r.podsOnNode(ctx)
 	if err != nil {
 		return err
 	}
 	for idle := 0; len(left) > 0; {
 		before := len(left)
-		if left, err = r.round(ctx, left); err != nil {
+		if left, err = r.evictRound(ctx, left); err != nil {
 			return err
 		}
 		if idle++; len(left) < before {
 			idle = 0
 		}
-		if len(left) == 0 || idle == r.Patience {
+		if len(left) == 0 || idle == r.MaxIdleRounds {
 			return nil
 		}
-		if err := r.st.Pass(ctx, r.Interval.Std()); err != nil {
+		if err := r.st.Sleep(ctx, r.Interval.Std()); err != nil {
 			return err
 		}
 	}
@@ -107,7 +107,7 @@ func (r *run) drain(ctx context.Context) error {
 }
 
 // evictRound tries to evict each pod once and returns the pods whose eviction was refused.
-func (r *run) round(ctx context.Context, pods []string) (left []string, err error) {
+func (r *scriptRun) evictRound(ctx context.Context, pods []string) (left []string, err error) {
 	for _, pod := range pods {
 		code, err := r.evict(ctx, pod)
 		if err != nil {
@@ -116,12 +116,12 @@ func (r *run) round(ctx context.Context, pods []string) (left []string, err erro
 		if code == http.StatusTooManyRequests {
 			left = append(left, pod)
 		}
-		if err := r.running(ctx); err != nil {
+		if err := r.waitAllRunning(ctx); err != nil {
 			return nil, err
 		}
 	}
-	if r.Replacement == Never {
+	if r.Replacement == ReplacementNeverReady {
 		return left, nil
 	}
-	return left, r.startUp(ctx)
+	return left, r.readyNewPods(ctx)
 }

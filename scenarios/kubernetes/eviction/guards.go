@@ -9,30 +9,30 @@ import (
 )
 
 // PodsLeftGuard names the guard on pods that remain on the node after a drain.
-const Left = "left"
+const PodsLeftGuard = "left"
 
-var _ scenario.GuardNames = Scenario{}
+var _ scenario.GuardProvider = Scenario{}
 
 // Guards describes the outage guard and the guard on pods left after a drain.
 func (Scenario) Guards() map[string]string {
 	return map[string]string{
-		workload.Gap: workload.GapSentence,
-		Left:         "pods that are left on the node at the end of a drain; by default none",
+		workload.OutageGuard: workload.OutageDescription,
+		PodsLeftGuard:        "pods that are left on the node at the end of a drain; by default none",
 	}
 }
 
 // guards returns the safety guards. A PDB can work as specified and still be unsafe, by allowing
 // the only pod to be evicted or by blocking a drain forever.
-func (k key) guards(limits map[string]float64) []judge.Guard {
+func (k claimBuilder) guards(limits map[string]float64) []judge.Guard {
 	guard := func(id, of string, expected *float64, window series.Window, basis []string) judge.Guard {
 		return judge.Guard{
 			ID: id, Sentence: Scenario{}.Guards()[id], Basis: basis, Series: of,
 			Limit: limits[id], Expected: expected, Window: window,
 		}
 	}
-	out := []judge.Guard{guard(workload.Gap, workload.Gap, k.gap(), Drilled, append(k.answerBasis(), k.countBasis(disruption.RuleActive)...))}
+	out := []judge.Guard{guard(workload.OutageGuard, workload.OutageGuard, k.expectedOutage(), ClaimWindow, append(k.responseSourceRefs(), k.countBasis(disruption.RuleActive)...))}
 	if k.drains() {
-		out = append(out, guard(Left, OnNode, new(float64(k.left())), series.Window{From: workload.StepQuiet, To: workload.StepQuiet}, k.answerBasis()))
+		out = append(out, guard(PodsLeftGuard, PodsOnDrainedNode, new(float64(k.podsLeft())), series.Window{From: workload.StepQuiet, To: workload.StepQuiet}, k.responseSourceRefs()))
 	}
 	return out
 }
@@ -41,21 +41,21 @@ func (k key) guards(limits map[string]float64) []judge.Guard {
 // out, and nil if that depends on timing. With parallel evictions, new pods may be ready before the
 // last old one is evicted, so the result is certain only if the PDB keeps a pod or no new pod
 // becomes ready.
-func (k key) gap() *float64 {
-	orderly := k.How != Kubectl || k.Replicas == 1
-	gone := k.trace.ReadyAtStart == 0 || k.Replacement == Never && k.left() == 0
+func (k claimBuilder) expectedOutage() *float64 {
+	orderly := k.Method != MethodKubectl || k.Replicas == 1
+	gone := k.trace.ReadyAtStart == 0 || k.Replacement == ReplacementNeverReady && k.podsLeft() == 0
 	switch {
-	case k.trace.LeastReady() == 0 && (orderly || gone):
+	case k.trace.MinReady() == 0 && (orderly || gone):
 		return new(1.0)
-	case k.trace.LeastReady() > 0 && (orderly || k.floor() > 0):
+	case k.trace.MinReady() > 0 && (orderly || k.minReady() > 0):
 		return new(0.0)
 	}
 	return nil
 }
 
 // podsLeft returns the number of pods that are never evicted.
-func (k key) left() int { return k.Replicas - granted(k.trace) }
+func (k claimBuilder) podsLeft() int { return k.Replicas - granted(k.trace) }
 
 // minReady returns the number of ready pods that the PDB preserves, capped at the number that were
 // ready at the start.
-func (k key) floor() int { return min(k.trace.Start.DesiredHealthy, k.trace.ReadyAtStart) }
+func (k claimBuilder) minReady() int { return min(k.trace.Start.DesiredHealthy, k.trace.ReadyAtStart) }

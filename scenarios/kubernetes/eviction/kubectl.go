@@ -21,12 +21,12 @@ import (
 // interval, until all are gone or the timeout expires. It does not call kubectl, whose interval is
 // fixed at 5 s (k8s.io/kubectl/pkg/cmd/drain/drain.go:155, v0.37.2). A timeout is recorded as an
 // observation, not as a script failure.
-func (r *run) kubectlDrain(ctx context.Context) error {
-	if r.Replacement == After {
-		r.st.Readiness.After(workload.V1, r.Startup.Std())
+func (r *scriptRun) kubectlDrain(ctx context.Context) error {
+	if r.Replacement == ReplacementAfterStartup {
+		r.st.Readiness.ReadyAfter(workload.V1, r.Startup.Std())
 	}
-	defer r.st.Readiness.After(workload.V1, never)
-	pods, err := r.onNode(ctx)
+	defer r.st.Readiness.ReadyAfter(workload.V1, neverReady)
+	pods, err := r.podsOnNode(ctx)
 	if err != nil {
 		return err
 	}
@@ -34,25 +34,25 @@ func (r *run) kubectlDrain(ctx context.Context) error {
 	defer cancel()
 	var all errgroup.Group // no shared context: one failure must not cancel other evictions
 	for _, pod := range pods {
-		all.Go(func() error { return r.insist(ctx, limited, pod) })
+		all.Go(func() error { return r.evictWithRetry(ctx, limited, pod) })
 	}
 	if err := all.Wait(); err != nil {
 		return fmt.Errorf("the end of the drain (%v): %w", err, driver.ErrNotReached)
 	}
-	if err := r.running(ctx); err != nil || r.Replacement == Never {
+	if err := r.waitAllRunning(ctx); err != nil || r.Replacement == ReplacementNeverReady {
 		return err
 	}
-	if err := r.readyPods(ctx, r.Replicas); err != nil {
+	if err := r.waitReadyPods(ctx, r.Replicas); err != nil {
 		return err
 	}
-	return r.counted(ctx)
+	return r.waitPDBsCurrent(ctx)
 }
 
 // evictWithRetry requests a pod's eviction until the pod is gone. The limited context does not
 // cancel a request in flight, because its response must be recorded.
-func (r *run) insist(ctx, limited context.Context, pod string) error {
+func (r *scriptRun) evictWithRetry(ctx, limited context.Context, pod string) error {
 	for {
-		code, err := r.ask(ctx, pod)
+		code, err := r.requestEviction(ctx, pod)
 		switch {
 		case err != nil:
 			return err
@@ -61,7 +61,7 @@ func (r *run) insist(ctx, limited context.Context, pod string) error {
 		case code != http.StatusTooManyRequests:
 			return fmt.Errorf("evicting %s: answer %d", pod, code)
 		}
-		if err := r.st.Pass(limited, r.Interval.Std()); err != nil {
+		if err := r.st.Sleep(limited, r.Interval.Std()); err != nil {
 			return err
 		}
 	}
@@ -69,51 +69,51 @@ func (r *run) insist(ctx, limited context.Context, pod string) error {
 
 // conflictRetryTime is how long the API server retries when parallel evictions conflict on the
 // PDB's status: 20 times, every 500 ms (pkg/registry/core/pod/storage/eviction.go:60, v1.37.2).
-const conflicts = 10 * time.Second
+const conflictRetryTime = 10 * time.Second
 
 // timeout returns a drain timeout that leaves enough time to replace every pod.
 func (p *Params) timeout() time.Duration {
-	out := conflicts + time.Duration(p.Patience+1)*p.Interval.Std()
-	if p.Replacement == After && granted(p.play(newest)) > 0 {
-		out += time.Duration(p.Replicas) * (p.Startup.Std() + p.Interval.Std() + workload.Reaction)
+	out := conflictRetryTime + time.Duration(p.MaxIdleRounds+1)*p.Interval.Std()
+	if p.Replacement == ReplacementAfterStartup && granted(p.simulate(newestRules)) > 0 {
+		out += time.Duration(p.Replicas) * (p.Startup.Std() + p.Interval.Std() + workload.MaxReactionTime)
 	}
 	return out
 }
 
 // parallelEvictionClaims returns the claims for a kubectl-style drain. The number of evicted pods
 // is predictable, but not which pod is refused or how often.
-func (k key) atOnce() []judge.Claim {
+func (k claimBuilder) parallelEvictionClaims() []judge.Claim {
 	refused := 0
 	for _, row := range k.trace.Rows {
-		if row.Round == 1 && row.Answer.Code == disruption.TooManyRequests {
+		if row.Round == 1 && row.Response.Code == disruption.TooManyRequests {
 			refused++
 		}
 	}
 	out := []judge.Claim{{
-		ID: "grants", Sentence: "so many evictions are granted, all pods being asked for at once and the refused ones again", Basis: k.answerBasis(),
-		Check: judge.Count{Of: Granted, Min: granted(k.trace), Max: granted(k.trace), Witness: Answers, Window: Asking},
+		ID: "grants", Sentence: "so many evictions are granted, all pods being asked for at once and the refused ones again", Basis: k.responseSourceRefs(),
+		Check: judge.Count{Of: Granted, Min: granted(k.trace), Max: granted(k.trace), LivenessSeries: StatusCodes, Window: EvictionWindow},
 	}}
 	if refused > 0 {
 		out = append(out, judge.Claim{
-			ID: "refusals", Sentence: "at first at least so many are refused, which is what the budget cannot pay for; at most each pod once in an interval", Basis: k.answerBasis(),
-			Check: workload.Worded{
-				Check: unpaid{judge.Count{Of: Refused, Min: refused, Max: k.mostRefusals(), Witness: Answers, Window: Asking}, k.Replicas},
-				Words: func(value string) string { // omit the maximum, which only reflects the timeout
-					if least, _, ok := strings.Cut(value, " to "); ok {
-						return "at least " + least
+			ID: "refusals", Sentence: "at first at least so many are refused, which is what the budget cannot pay for; at most each pod once in an interval", Basis: k.responseSourceRefs(),
+			Check: workload.FormattedCheck{
+				Check: refusalCountCheck{judge.Count{Of: Refused, Min: refused, Max: k.maxRefusals(), LivenessSeries: StatusCodes, Window: EvictionWindow}, k.Replicas},
+				Format: func(value string) string { // omit the maximum, which only reflects the timeout
+					if lower, _, ok := strings.Cut(value, " to "); ok {
+						return "at least " + lower
 					}
 					return value
 				},
 			},
-		}, k.cause())
+		}, k.causeClaim())
 	}
-	if k.Budget != None {
-		most := slices.Max(k.trace.Seen(allowed))
+	if k.Budget != NoPDB {
+		upper := slices.Max(k.trace.Sequence(allowed))
 		out = append(out, judge.Claim{
 			ID: "allowed", Sentence: "disruptionsAllowed stays between nothing and what all ready pods give", Basis: append(k.apiBasis(disruption.RuleCharge), k.countBasis(disruption.RuleAllowed)...),
-			Check: judge.Path{Of: []string{workload.Allowed}, Rule: span(0, most), Saw: spanned, Window: Drilled, Begin: func() judge.Walk {
+			Check: judge.StatePath{Of: []string{workload.DisruptionsAllowed}, Rule: formatRange(0, upper), Describe: formatObservedRange, Window: ClaimWindow, NewValidator: func() judge.StateValidator {
 				return func(state []series.Value) error {
-					if n := state[0].Num; n < 0 || n > float64(most) {
+					if n := state[0].Num; n < 0 || n > float64(upper) {
 						return fmt.Errorf("disruptionsAllowed was %.6g", n)
 					}
 					return nil
@@ -125,37 +125,37 @@ func (k key) atOnce() []judge.Claim {
 }
 
 // formatRange formats a range of values for display.
-func span(low, high int) string {
+func formatRange(low, high int) string {
 	if low == high {
 		return fmt.Sprintf("always %d", low)
 	}
 	return fmt.Sprintf("%d to %d", low, high)
 }
 
-func spanned(states [][]series.Value) string {
+func formatObservedRange(states [][]series.Value) string {
 	low, high := states[0][0].Num, states[0][0].Num
 	for _, s := range states {
 		low, high = min(low, s[0].Num), max(high, s[0].Num)
 	}
-	return span(int(low), int(high))
+	return formatRange(int(low), int(high))
 }
 
 // refusalCountCheck checks the number of refusals. On a slow machine, a new pod may become ready
 // before every old pod has had its first response, which allows another eviction. Too few refusals
 // are then inconclusive instead of a failure.
-type unpaid struct {
+type refusalCountCheck struct {
 	judge.Count
 	pods int
 }
 
-func (u unpaid) Eval(set *series.Set) (judge.Finding, error) {
+func (u refusalCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 	f, err := u.Count.Eval(set)
 	if err != nil || f.Status != judge.Broken {
 		return f, err
 	}
 	var points [3][]series.Point
 	in, _ := set.Resolve(u.Window) // Count.Eval has already resolved this window
-	for i, name := range []string{u.Of, Answers, workload.Ready} {
+	for i, name := range []string{u.Of, StatusCodes, workload.Ready} {
 		s, err := set.Get(name)
 		if err != nil {
 			return f, err
@@ -173,22 +173,22 @@ func (u unpaid) Eval(set *series.Set) (judge.Finding, error) {
 	if len(refusals)+paid < u.Min {
 		return f, nil
 	}
-	return judge.Untold("%s, and %d new pods were ready before %d answers were there: the machine was too slow to tell", f.Why, paid, u.pods), nil
+	return judge.Inconclusivef("%s, and %d new pods were ready before %d answers were there: the machine was too slow to tell", f.Why, paid, u.pods), nil
 }
 
 // maxRefusals returns the number of refusals if every pod is retried at each interval until the
 // timeout.
-func (k key) mostRefusals() int {
+func (k claimBuilder) maxRefusals() int {
 	return k.Replicas * (1 + int(k.timeout()/max(k.Interval.Std(), time.Millisecond)))
 }
 
 // causeClaim claims which reasons refusals may give. A refusal that arrives before the controller
 // has processed the last eviction gives a different reason, depending on the version.
-func (k key) cause() judge.Claim {
-	possible := k.possible()
+func (k claimBuilder) causeClaim() judge.Claim {
+	possible := k.possibleCauses()
 	return judge.Claim{
 		ID: "cause", Sentence: "the refusals give no reason but those of a status before and after the controller's look at a grant", Basis: k.apiBasis(disruption.RuleCause),
-		Check: causes{judge.Path{Of: []string{Cause}, Rule: reasons(possible), Window: Asking, Begin: func() judge.Walk {
+		Check: refusalCauseCheck{judge.StatePath{Of: []string{RefusalCause}, Rule: formatReasons(possible), Window: EvictionWindow, NewValidator: func() judge.StateValidator {
 			return func(state []series.Value) error {
 				if !slices.Contains(possible, state[0].Text) {
 					return fmt.Errorf("the reason %q", state[0].Text)
@@ -200,20 +200,20 @@ func (k key) cause() judge.Claim {
 }
 
 // refusalCauseCheck checks the refusal reasons and also reports the number of refusals, which
-// judge.Path cannot do because it merges consecutive equal values.
-type causes struct{ judge.Path }
+// judge.StatePath cannot do because it merges consecutive equal values.
+type refusalCauseCheck struct{ judge.StatePath }
 
-func (c causes) Series() []string { return []string{Cause, Refused} }
+func (c refusalCauseCheck) Series() []string { return []string{RefusalCause, Refused} }
 
-func (c causes) Eval(set *series.Set) (judge.Finding, error) {
+func (c refusalCauseCheck) Eval(set *series.Set) (judge.Finding, error) {
 	var seen []string
-	c.Saw = func(states [][]series.Value) string {
+	c.Describe = func(states [][]series.Value) string {
 		for _, s := range states {
 			seen = append(seen, s[0].Text)
 		}
 		return ""
 	}
-	f, err := c.Path.Eval(set)
+	f, err := c.StatePath.Eval(set)
 	if err != nil || len(seen) == 0 {
 		return f, err
 	}
@@ -222,19 +222,19 @@ func (c causes) Eval(set *series.Set) (judge.Finding, error) {
 		return f, err
 	}
 	in, _ := set.Resolve(c.Window) // Path.Eval has already resolved this window
-	f.Observed = workload.In("refusals")(fmt.Sprint(len(refusals.Changes(in)))) + ", " + reasons(seen)
+	f.Observed = workload.FormatWithUnit("refusals")(fmt.Sprint(len(refusals.Changes(in)))) + ", " + formatReasons(seen)
 	return f, nil
 }
 
 // formatReasons returns the number of distinct reasons, followed by the first two.
-func reasons(of []string) string {
+func formatReasons(of []string) string {
 	var all []string
 	for _, r := range of {
 		if !slices.Contains(all, r) {
 			all = append(all, r)
 		}
 	}
-	text := fmt.Sprintf("%s: %s", workload.In("reasons")(fmt.Sprint(len(all))), strings.Join(all[:min(2, len(all))], "; "))
+	text := fmt.Sprintf("%s: %s", workload.FormatWithUnit("reasons")(fmt.Sprint(len(all))), strings.Join(all[:min(2, len(all))], "; "))
 	if len(all) > 2 {
 		text += "; …"
 	}
@@ -243,14 +243,14 @@ func reasons(of []string) string {
 
 // possibleCauses returns the refusal reason of an exhausted PDB for each value that currentHealthy
 // can take. Evictions never reduce it below desiredHealthy.
-func (k key) possible() []string {
+func (k claimBuilder) possibleCauses() []string {
 	var out []string
-	b := k.budgets()[0]
+	b := k.modelPDBs()[0]
 	for healthy := min(k.trace.Start.DesiredHealthy, k.trace.ReadyAtStart); healthy <= k.Replicas; healthy++ {
 		status := k.trace.Start
 		status.CurrentHealthy, status.DisruptionsAllowed = healthy, 0
 		answer, _ := k.api.Evict(disruption.Request{
-			Pod: disruption.Pod{Phase: disruption.Running, Ready: true}, Guards: []disruption.Guard{{Budget: b, Status: status}},
+			Pod: disruption.Pod{Phase: disruption.Running, Ready: true}, PDBs: []disruption.MatchingPDB{{Budget: b, Status: status}},
 		})
 		out = append(out, answer.Cause)
 	}

@@ -7,25 +7,25 @@ import (
 )
 
 // newestRules are used where the Kubernetes version does not matter.
-var newest, _ = disruption.RulesFor("v1.37.2")
+var newestRules, _ = disruption.RulesFor("v1.37.2")
 
 // simulate runs the disruption model with these parameters.
-func (p *Params) play(rules disruption.Rules) disruption.Trace {
-	d := disruption.Drill{Replicas: p.Replicas, Unready: p.Unready, Budgets: p.budgets(), Replacement: disruption.Never}
+func (p *Params) simulate(rules disruption.Rules) disruption.Trace {
+	d := disruption.EvictionScript{Replicas: p.Replicas, Unready: p.Unready, Budgets: p.modelPDBs(), Replacement: disruption.Never}
 	if p.drains() {
-		d.Rounds = p.Patience
+		d.Rounds = p.MaxIdleRounds
 	} else {
 		d.Evictions = p.Evictions
 	}
-	if p.Replacement == After {
+	if p.Replacement == ReplacementAfterStartup {
 		d.Replacement = disruption.AfterEach
 	}
-	return disruption.Play(rules, d)
+	return disruption.Simulate(rules, d)
 }
 
 // modelPDBs returns the PDBs in the form that the model uses.
-func (p *Params) budgets() []disruption.Budget {
-	if p.Budget == None {
+func (p *Params) modelPDBs() []disruption.Budget {
+	if p.Budget == NoPDB {
 		return nil
 	}
 	limit, err := intorpercent.Parse(p.Limit.String())
@@ -34,13 +34,13 @@ func (p *Params) budgets() []disruption.Budget {
 	}
 	var out []disruption.Budget
 	for i := range p.Budgets {
-		b := disruption.Budget{Name: budgetName(i)}
-		if p.Budget == MinAvailable {
+		b := disruption.Budget{Name: pdbName(i)}
+		if p.Budget == PDBMinAvailable {
 			b.MinAvailable = &limit
 		} else {
 			b.MaxUnavailable = &limit
 		}
-		if p.Policy != Unset {
+		if p.Policy != PolicyUnset {
 			b.Policy = disruption.Policy(p.Policy)
 		}
 		out = append(out, b)
@@ -49,12 +49,12 @@ func (p *Params) budgets() []disruption.Budget {
 }
 
 // pdbName returns "drill" for the first PDB and "drill-2" for the second.
-func budgetName(i int) string { return []string{workload.Name, workload.Name + "-2"}[i] }
+func pdbName(i int) string { return []string{workload.ObjectName, workload.ObjectName + "-2"}[i] }
 
 func granted(t disruption.Trace) int {
 	n := 0
 	for _, r := range t.Rows {
-		if r.Answer.Deleted {
+		if r.Response.Deleted {
 			n++
 		}
 	}
@@ -62,8 +62,8 @@ func granted(t disruption.Trace) int {
 }
 
 // These functions each select one number from a state of the model.
-func allowed(l disruption.Look) int { return l.Status.DisruptionsAllowed }
-func healthy(l disruption.Look) int { return l.Status.CurrentHealthy }
-func desired(l disruption.Look) int { return l.Status.DesiredHealthy }
-func ready(l disruption.Look) int   { return l.Ready }
-func live(l disruption.Look) int    { return l.Live }
+func allowed(l disruption.Snapshot) int { return l.Status.DisruptionsAllowed }
+func healthy(l disruption.Snapshot) int { return l.Status.CurrentHealthy }
+func desired(l disruption.Snapshot) int { return l.Status.DesiredHealthy }
+func ready(l disruption.Snapshot) int   { return l.Ready }
+func live(l disruption.Snapshot) int    { return l.Live }

@@ -19,10 +19,10 @@ const runLabel = "reckon.dev/run"
 
 // runID returns the random suffix of a namespace name. The full name could exceed the limit of 63
 // characters in labels and taints.
-func runOf(namespace string) string { return namespace[strings.LastIndexByte(namespace, '-')+1:] }
+func runID(namespace string) string { return namespace[strings.LastIndexByte(namespace, '-')+1:] }
 
 func nodeName(namespace, suffix string) string {
-	return workload.Name + "-" + runOf(namespace) + suffix
+	return workload.ObjectName + "-" + runID(namespace) + suffix
 }
 
 // node returns a simulated node that is reserved for one run. Runs share a cluster, so draining a
@@ -38,32 +38,32 @@ func node(namespace, suffix string) (*corev1.Node, error) {
 	}
 	n.Name = nodeName(namespace, suffix)
 	n.Labels[corev1.LabelHostname] = n.Name
-	n.Labels[runLabel] = runOf(namespace)
-	n.Spec.Taints = []corev1.Taint{{Key: runLabel, Value: runOf(namespace), Effect: corev1.TaintEffectNoSchedule}}
+	n.Labels[runLabel] = runID(namespace)
+	n.Spec.Taints = []corev1.Taint{{Key: runLabel, Value: runID(namespace), Effect: corev1.TaintEffectNoSchedule}}
 	n.Status.Addresses = []corev1.NodeAddress{{Type: corev1.NodeHostName, Address: n.Name}}
 	return n, nil
 }
 
 // deployment returns the Deployment object. For a drain, it is pinned to the run's own nodes.
 func (p *Params) deployment(namespace string) (*appsv1.Deployment, error) {
-	d, err := p.workload().Deployment(namespace, workload.V1)
+	d, err := p.workload().BuildDeployment(namespace, workload.V1)
 	if err == nil && p.drains() {
 		pod := &d.Spec.Template.Spec
-		pod.NodeSelector = map[string]string{runLabel: runOf(namespace)}
-		pod.Tolerations = []corev1.Toleration{{Key: runLabel, Operator: corev1.TolerationOpEqual, Value: runOf(namespace), Effect: corev1.TaintEffectNoSchedule}}
+		pod.NodeSelector = map[string]string{runLabel: runID(namespace)}
+		pod.Tolerations = []corev1.Toleration{{Key: runLabel, Operator: corev1.TolerationOpEqual, Value: runID(namespace), Effect: corev1.TaintEffectNoSchedule}}
 	}
 	return d, err
 }
 
 // buildPDB returns the i-th PodDisruptionBudget object.
-func (p *Params) budget(namespace string, i int) *policyv1.PodDisruptionBudget {
+func (p *Params) buildPDB(namespace string, i int) *policyv1.PodDisruptionBudget {
 	limit := workload.IntOrString(p.Limit)
-	b := workload.Budget(namespace, limit)
-	b.Name = budgetName(i)
-	if p.Budget == MaxUnavailable {
+	b := workload.NewPDB(namespace, limit)
+	b.Name = pdbName(i)
+	if p.Budget == PDBMaxUnavailable {
 		b.Spec.MinAvailable, b.Spec.MaxUnavailable = nil, new(intstr.Parse(limit.String()))
 	}
-	if p.Policy != Unset {
+	if p.Policy != PolicyUnset {
 		b.Spec.UnhealthyPodEvictionPolicy = new(policyv1.UnhealthyPodEvictionPolicyType(p.Policy))
 	}
 	return b

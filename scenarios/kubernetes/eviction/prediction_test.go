@@ -32,22 +32,22 @@ func params(change func(*eviction.Params)) *eviction.Params {
 }
 
 // forEachCase calls yield for every valid parameter combination, at a few replica counts.
-func spread(t testing.TB, yield func(name string, p *eviction.Params, version string)) {
+func forEachCase(t testing.TB, yield func(name string, p *eviction.Params, version string)) {
 	t.Helper()
 	limits := []deployment.IntOrPercent{deployment.Int(0), deployment.Int(2), deployment.Percent(50)}
 	for _, replicas := range []int{1, 3} {
-		for _, budget := range []string{eviction.MinAvailable, eviction.MaxUnavailable, eviction.None} {
+		for _, budget := range []string{eviction.PDBMinAvailable, eviction.PDBMaxUnavailable, eviction.NoPDB} {
 			for _, limit := range limits {
-				for _, policy := range []string{eviction.Unset, "AlwaysAllow"} {
-					for _, how := range []string{eviction.Evictions, eviction.Drain, eviction.Kubectl} {
-						for _, replacement := range []string{eviction.After, eviction.Never} {
+				for _, policy := range []string{eviction.PolicyUnset, "AlwaysAllow"} {
+					for _, how := range []string{eviction.MethodEvictions, eviction.MethodDrain, eviction.MethodKubectl} {
+						for _, replacement := range []string{eviction.ReplacementAfterStartup, eviction.ReplacementNeverReady} {
 							for i, version := range versions {
 								p := params(func(p *eviction.Params) {
-									p.Replicas, p.Budget, p.Limit, p.Policy, p.How, p.Replacement = replicas, budget, limit, policy, how, replacement
+									p.Replicas, p.Budget, p.Limit, p.Policy, p.Method, p.Replacement = replicas, budget, limit, policy, how, replacement
 									p.Unready, p.Budgets = i%(replicas+1), 1+i%2
 								})
-								if budget == eviction.None {
-									p.Policy, p.Budgets = eviction.Unset, 1
+								if budget == eviction.NoPDB {
+									p.Policy, p.Budgets = eviction.PolicyUnset, 1
 								}
 								if err := (eviction.Scenario{}).Check(p, nil); err != nil {
 									t.Fatal(err)
@@ -62,23 +62,23 @@ func spread(t testing.TB, yield func(name string, p *eviction.Params, version st
 	}
 }
 
-func TestEveryPredictionReadsDefinedSeriesOnly(t *testing.T) {
+func TestPredictionsUseDefinedSeries(t *testing.T) {
 	t.Parallel()
-	spread(t, func(name string, p *eviction.Params, version string) {
+	forEachCase(t, func(name string, p *eviction.Params, version string) {
 		out := predict(t, p, version)
-		scenariotest.ReadsDefinedSeries(t, name, out)
+		scenariotest.CheckSeriesDefined(t, name, out)
 	})
 }
 
-func TestEveryClaimHasItsBasis(t *testing.T) {
+func TestClaimsAreWellFormed(t *testing.T) {
 	t.Parallel()
-	spread(t, func(name string, p *eviction.Params, version string) {
+	forEachCase(t, func(name string, p *eviction.Params, version string) {
 		out := predict(t, p, version)
-		scenariotest.HasBasis(t, name, out)
+		scenariotest.CheckWellFormed(t, name, out)
 		if len(out.Notes) > 0 {
 			t.Errorf("%s: notes %q", name, out.Notes)
 		}
-		if (eviction.Scenario{}).Expected(p) <= 0 {
+		if (eviction.Scenario{}).ExpectedDuration(p) <= 0 {
 			t.Errorf("%s: takes no time", name)
 		}
 	})
@@ -95,7 +95,7 @@ func predicted(t testing.TB, p *eviction.Params, id string) string {
 }
 
 // TestPredictions checks the predictions for common configurations.
-func TestAnswerKey(t *testing.T) {
+func TestPredictions(t *testing.T) {
 	t.Parallel()
 	one := func(change func(*eviction.Params)) *eviction.Params {
 		return params(func(p *eviction.Params) {
@@ -109,17 +109,17 @@ func TestAnswerKey(t *testing.T) {
 	}{
 		"one pod that must be available is never evicted": {one(func(*eviction.Params) {}), "answers", "429 → 429 → 429"},
 		"and none is made in its place":                   {one(func(*eviction.Params) {}), "live", "1"},
-		"without a budget there is a gap":                 {one(func(p *eviction.Params) { p.Budget = eviction.None }), "outage", "1.000 s to 6.000 s"},
+		"without a budget there is a gap":                 {one(func(p *eviction.Params) { p.Budget = eviction.NoPDB }), "outage", "1.000 s to 6.000 s"},
 		"it has no end if the new pod is never ready": {one(func(p *eviction.Params) {
-			p.Budget, p.Replacement = eviction.None, eviction.Never
+			p.Budget, p.Replacement = eviction.NoPDB, eviction.ReplacementNeverReady
 		}), "outage", "0 pods"},
-		"a crash loop is in the way of a drain":           {one(func(p *eviction.Params) { p.Unready, p.How = 1, eviction.Drain }), "answers", "429 → 429 → 429"},
-		"but not with AlwaysAllow":                        {one(func(p *eviction.Params) { p.Unready, p.How, p.Policy = 1, eviction.Drain, "AlwaysAllow" }), "answers", "201"},
+		"a crash loop is in the way of a drain":           {one(func(p *eviction.Params) { p.Unready, p.Method = 1, eviction.MethodDrain }), "answers", "429 → 429 → 429"},
+		"but not with AlwaysAllow":                        {one(func(p *eviction.Params) { p.Unready, p.Method, p.Policy = 1, eviction.MethodDrain, "AlwaysAllow" }), "answers", "201"},
 		"a second budget is an error":                     {params(func(p *eviction.Params) { p.Budgets = 2 }), "answers", "500 → 500 → 500"},
-		"and a drain gives up at once":                    {params(func(p *eviction.Params) { p.Budgets, p.How = 2, eviction.Drain }), "left-on-node", "3 pods"},
-		"a drain waits for the new pods":                  {params(func(p *eviction.Params) { p.How = eviction.Drain }), "answers", "201 → 429 → 429 → 201 → 429 → 201"},
+		"and a drain gives up at once":                    {params(func(p *eviction.Params) { p.Budgets, p.Method = 2, eviction.MethodDrain }), "left-on-node", "3 pods"},
+		"a drain waits for the new pods":                  {params(func(p *eviction.Params) { p.Method = eviction.MethodDrain }), "answers", "201 → 429 → 429 → 201 → 429 → 201"},
 		"the cause names both numbers":                    {one(func(*eviction.Params) {}), "cause", "The disruption budget drill needs 1 healthy pods and has 1 currently"},
-		"a budget that lets the only pod go is a gap too": {one(func(p *eviction.Params) { p.Budget, p.Evictions = eviction.MaxUnavailable, 1 }), "outage", "1.000 s to 6.000 s"},
+		"a budget that lets the only pod go is a gap too": {one(func(p *eviction.Params) { p.Budget, p.Evictions = eviction.PDBMaxUnavailable, 1 }), "outage", "1.000 s to 6.000 s"},
 		"what is desired by a share of no pods is a race": {one(func(p *eviction.Params) {
 			p.Limit, p.Unready, p.Policy = deployment.Percent(100), 1, "AlwaysAllow"
 		}), "desired", "no claim"},
@@ -135,10 +135,10 @@ func TestAnswerKey(t *testing.T) {
 func TestGuardsTakeTheDrillsLimits(t *testing.T) {
 	t.Parallel()
 	onDrain := func(change func(*eviction.Params)) *eviction.Params {
-		return params(func(p *eviction.Params) { p.How = eviction.Drain; change(p) })
+		return params(func(p *eviction.Params) { p.Method = eviction.MethodDrain; change(p) })
 	}
 	kubectl := func(change func(*eviction.Params)) *eviction.Params {
-		return params(func(p *eviction.Params) { p.How, p.Budget = eviction.Kubectl, eviction.None; change(p) })
+		return params(func(p *eviction.Params) { p.Method, p.Budget = eviction.MethodKubectl, eviction.NoPDB; change(p) })
 	}
 	for name, c := range map[string]struct {
 		params *eviction.Params
@@ -146,14 +146,14 @@ func TestGuardsTakeTheDrillsLimits(t *testing.T) {
 		want   string // id, limit and expected value of each guard
 	}{
 		"evictions":              {params(func(*eviction.Params) {}), nil, "gap 0 0"},
-		"a drill's limit":        {params(func(*eviction.Params) {}), map[string]float64{workload.Gap: 1}, "gap 1 0"},
+		"a drill's limit":        {params(func(*eviction.Params) {}), map[string]float64{workload.OutageGuard: 1}, "gap 1 0"},
 		"a drain":                {onDrain(func(*eviction.Params) {}), nil, "gap 0 0, left 0 0"},
-		"one that never ends":    {onDrain(func(p *eviction.Params) { p.Replacement = eviction.Never }), map[string]float64{eviction.Left: 2}, "gap 0 0, left 2 2"},
-		"a drain without budget": {onDrain(func(p *eviction.Params) { p.Budget = eviction.None }), nil, "gap 0 1, left 0 0"},
+		"one that never ends":    {onDrain(func(p *eviction.Params) { p.Replacement = eviction.ReplacementNeverReady }), map[string]float64{eviction.PodsLeftGuard: 2}, "gap 0 0, left 2 2"},
+		"a drain without budget": {onDrain(func(p *eviction.Params) { p.Budget = eviction.NoPDB }), nil, "gap 0 1, left 0 0"},
 		"all at once":            {kubectl(func(*eviction.Params) {}), nil, "gap 0 -, left 0 0"},
-		"all at once, for good":  {kubectl(func(p *eviction.Params) { p.Replacement = eviction.Never }), nil, "gap 0 1, left 0 0"},
+		"all at once, for good":  {kubectl(func(p *eviction.Params) { p.Replacement = eviction.ReplacementNeverReady }), nil, "gap 0 1, left 0 0"},
 		"all at once, one pod":   {kubectl(func(p *eviction.Params) { p.Replicas = 1 }), nil, "gap 0 1, left 0 0"},
-		"all at once, a floor":   {kubectl(func(p *eviction.Params) { p.Budget = eviction.MinAvailable }), nil, "gap 0 0, left 0 0"},
+		"all at once, a floor":   {kubectl(func(p *eviction.Params) { p.Budget = eviction.PDBMinAvailable }), nil, "gap 0 0, left 0 0"},
 	} {
 		out, err := eviction.Scenario{}.Predict(scenario.Input{Params: c.params, Guards: c.limits, Versions: map[string]string{scenario.Kubernetes: "v1.37.2"}})
 		if err != nil {
@@ -173,14 +173,14 @@ func TestGuardsTakeTheDrillsLimits(t *testing.T) {
 	}
 }
 
-func TestParametersThatCannotBeUsedAreRefused(t *testing.T) {
+func TestInvalidParametersAreRejected(t *testing.T) {
 	t.Parallel()
 	for want, p := range map[string]*eviction.Params{
 		"unready: 4 of 3 replicas cannot be unready":                                            params(func(p *eviction.Params) { p.Unready = 4 }),
-		"budgets: with no budget there are not 2 of them":                                       params(func(p *eviction.Params) { p.Budget, p.Budgets = eviction.None, 2 }),
-		"unhealthyPodEvictionPolicy: it is a field of a budget, and there is none":              params(func(p *eviction.Params) { p.Budget, p.Policy = eviction.None, "AlwaysAllow" }),
+		"budgets: with no budget there are not 2 of them":                                       params(func(p *eviction.Params) { p.Budget, p.Budgets = eviction.NoPDB, 2 }),
+		"unhealthyPodEvictionPolicy: it is a field of a budget, and there is none":              params(func(p *eviction.Params) { p.Budget, p.Policy = eviction.NoPDB, "AlwaysAllow" }),
 		"replicas: 0 is too small, expected 1 to 100":                                           params(func(p *eviction.Params) { p.Replicas = 0 }),
-		`how: "drains" is unknown, expected evictions | drain | kubectl, did you mean "drain"?`: params(func(p *eviction.Params) { p.How = "drains" }),
+		`how: "drains" is unknown, expected evictions | drain | kubectl, did you mean "drain"?`: params(func(p *eviction.Params) { p.Method = "drains" }),
 	} {
 		if err := (eviction.Scenario{}).Check(p, nil); fmt.Sprint(err) != want {
 			t.Errorf("error %v, want %s", err, want)

@@ -18,69 +18,69 @@ const evictions = "pods/eviction"
 
 // Names of the eviction scenario's series.
 const (
-	Answers  = "answers"                // code in each response's Status object
-	Granted  = "granted"                // responses with code 201
-	Refused  = "refused"                // responses with code 429
-	HTTP     = "http"                   // code of each HTTP response
-	Cause    = "cause"                  // reason for the last refusal
-	Desired  = "desired"                // status.desiredHealthy of the PDB
-	Answered = "budget answered"        // 1 once the disruption controller has observed the liveness check
-	OnNode   = "pods on the node"       // non-terminating pods on the drained node
-	OffNode  = "pods on the other node" // non-terminating pods on the spare node
+	StatusCodes          = "answers"                // code in each response's Status object
+	Granted              = "granted"                // responses with code 201
+	Refused              = "refused"                // responses with code 429
+	HTTPCodes            = "http"                   // code of each HTTP response
+	RefusalCause         = "cause"                  // reason for the last refusal
+	DesiredHealthy       = "desired"                // status.desiredHealthy of the PDB
+	PDBLivenessConfirmed = "budget answered"        // 1 once the disruption controller has observed the liveness check
+	PodsOnDrainedNode    = "pods on the node"       // non-terminating pods on the drained node
+	PodsOnSpareNode      = "pods on the other node" // non-terminating pods on the spare node
 )
 
 // Name suffixes of the two nodes that a drain uses.
 const (
 	drainedSuffix = "-drained"
-	refugeSuffix  = "-refuge"
+	spareSuffix   = "-refuge"
 )
 
 func (p *Params) definitions() []series.Definition {
 	defs := append(workload.Definitions(workload.V1),
-		call(Answers, "code of each answer", func(c *recording.Call) (series.Value, bool) {
+		call(StatusCodes, "code of each answer", func(c *recording.APICall) (series.Value, bool) {
 			return series.Number(float64(code(c))), code(c) != 0
 		}),
 		only(Granted, created),
 		only(Refused, disruption.TooManyRequests),
-		call(HTTP, "code of each HTTP response", func(c *recording.Call) (series.Value, bool) {
+		call(HTTPCodes, "code of each HTTP response", func(c *recording.APICall) (series.Value, bool) {
 			return series.Number(float64(c.Code)), c.Code != 0
 		}),
-		call(Cause, "why the last refusal was one", func(c *recording.Call) (series.Value, bool) {
+		call(RefusalCause, "why the last refusal was one", func(c *recording.APICall) (series.Value, bool) {
 			text := reason(c)
 			return series.Text(text), text != ""
 		}),
 	)
-	defs[len(defs)-1].Call.Holds = true
-	if p.Budget != None {
-		defs = append(defs, workload.BudgetDefinitions()...)
-		defs = append(defs, ofBudget(Desired, "status.desiredHealthy", func(v *series.View) (series.Value, bool) {
+	defs[len(defs)-1].Call.IsState = true
+	if p.Budget != NoPDB {
+		defs = append(defs, workload.PDBDefinitions()...)
+		defs = append(defs, ofBudget(DesiredHealthy, "status.desiredHealthy", func(v *series.View) (series.Value, bool) {
 			return series.Number(float64(v.Status.DesiredHealthy)), v.Status.ObservedGeneration != nil
-		}), ofBudget(Answered, "1 once the disruption controller observed what it was asked for last", func(v *series.View) (series.Value, bool) {
-			if v.Metadata.Labels[workload.AskedLabel] != "" && workload.Observed(v) {
+		}), ofBudget(PDBLivenessConfirmed, "1 once the disruption controller observed what it was asked for last", func(v *series.View) (series.Value, bool) {
+			if v.Metadata.Labels[workload.LivenessCheckLabel] != "" && workload.IsGenerationObserved(v) {
 				return series.Number(1), true
 			}
 			return series.Number(0), true
 		}))
 	}
 	if p.drains() {
-		defs = append(defs, onNode(OnNode, drainedSuffix), onNode(OffNode, refugeSuffix))
+		defs = append(defs, onNode(PodsOnDrainedNode, drainedSuffix), onNode(PodsOnSpareNode, spareSuffix))
 	}
 	return defs
 }
 
-func call(name, doc string, value func(*recording.Call) (series.Value, bool)) series.Definition {
+func call(name, doc string, value func(*recording.APICall) (series.Value, bool)) series.Definition {
 	return series.Definition{Name: name, Doc: doc, Call: &series.FromCall{Resource: evictions, Value: value}}
 }
 
-func only(name string, wanted int) series.Definition {
-	return call(name, fmt.Sprintf("answers of code %d", wanted), func(c *recording.Call) (series.Value, bool) {
-		return series.Number(float64(wanted)), code(c) == wanted
+func only(name string, statusCode int) series.Definition {
+	return call(name, fmt.Sprintf("answers of code %d", statusCode), func(c *recording.APICall) (series.Value, bool) {
+		return series.Number(float64(statusCode)), code(c) == statusCode
 	})
 }
 
 // code returns the code in the response's Status object, which clients rely on, or else the HTTP
 // code.
-func code(c *recording.Call) int {
+func code(c *recording.APICall) int {
 	if failure, ok := failureOf(c); ok && failure.Code != 0 {
 		return int(failure.Code)
 	}
@@ -88,7 +88,7 @@ func code(c *recording.Call) int {
 }
 
 // reason returns the first cause of a refusal, or its message if it has no cause.
-func reason(c *recording.Call) string {
+func reason(c *recording.APICall) string {
 	failure, ok := failureOf(c)
 	if !ok {
 		return ""
@@ -99,14 +99,14 @@ func reason(c *recording.Call) string {
 	return failure.Message
 }
 
-func failureOf(c *recording.Call) (metav1.Status, bool) {
+func failureOf(c *recording.APICall) (metav1.Status, bool) {
 	var st metav1.Status
 	return st, len(c.Failure) > 0 && json.Unmarshal(c.Failure, &st) == nil
 }
 
 func ofBudget(name, doc string, value func(*series.View) (series.Value, bool)) series.Definition {
-	return series.Definition{Name: name, Doc: doc, Object: &series.FromObject{Resource: workload.Budgets, Value: func(v *series.View) (series.Value, bool) {
-		if v.Metadata.Name != workload.Name {
+	return series.Definition{Name: name, Doc: doc, Object: &series.FromObject{Resource: workload.PDBs, Value: func(v *series.View) (series.Value, bool) {
+		if v.Metadata.Name != workload.ObjectName {
 			return series.Value{}, false
 		}
 		return value(v)

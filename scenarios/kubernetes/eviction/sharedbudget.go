@@ -48,12 +48,12 @@ func (SharedBudgetScenario) Defaults() any {
 
 func (SharedBudgetScenario) Check(params any, _ map[string]string) error {
 	if p := params.(*SharedBudgetParams); p.MinAvailable > p.pods() {
-		return scenario.Refuse("minAvailable", "%d is more than the %d pods that there are", p.MinAvailable, p.pods())
+		return scenario.NewFieldError("minAvailable", "%d is more than the %d pods that there are", p.MinAvailable, p.pods())
 	}
 	return nil
 }
 
-func (SharedBudgetScenario) Expected(params any) time.Duration {
+func (SharedBudgetScenario) ExpectedDuration(params any) time.Duration {
 	return 6*time.Second + time.Duration(params.(*SharedBudgetParams).Replicas)*time.Second
 }
 
@@ -65,22 +65,22 @@ const StepEvictDuringUpdate = "evict a pod"
 // sharedBudgetScript holds the state of one run of the shared-budget script.
 type sharedBudgetScript struct {
 	*SharedBudgetParams
-	*driver.Stage
+	*driver.Driver
 }
 
 // Script updates all StatefulSets, requests an eviction partway through, and lets the updates
 // finish.
-func (SharedBudgetScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
-	s, w := sharedBudgetScript{params.(*SharedBudgetParams), st}, workload.StatefulScript{Stage: st}
-	return workload.InOrder(ctx, w.Step(workload.StepDeploy, s.deploy), w.Step(workload.StepUpdate, s.update), w.Step(StepEvictDuringUpdate, s.evict), w.Step(workload.StepSettle, s.settle))
+func (SharedBudgetScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
+	s, w := sharedBudgetScript{params.(*SharedBudgetParams), st}, workload.StatefulSetScript{Driver: st}
+	return workload.RunInOrder(ctx, w.Step(workload.StepDeploy, s.deploy), w.Step(workload.StepUpdate, s.update), w.Step(StepEvictDuringUpdate, s.evict), w.Step(workload.StepSettle, s.settle))
 }
 
-func statefulSetName(i int) string { return fmt.Sprintf("%s-%c", workload.Name, 'a'+i) }
+func statefulSetName(i int) string { return fmt.Sprintf("%s-%c", workload.ObjectName, 'a'+i) }
 
 // apply creates or patches all StatefulSets at a version.
 func (s sharedBudgetScript) apply(ctx context.Context, version string) error {
 	for i := range s.Sets {
-		set, err := workload.DefaultStatefulSet(s.Replicas).StatefulSet(s.Namespace, version)
+		set, err := workload.DefaultStatefulSet(s.Replicas).BuildStatefulSet(s.Namespace, version)
 		if err != nil {
 			return err
 		}
@@ -103,24 +103,24 @@ func (s sharedBudgetScript) apply(ctx context.Context, version string) error {
 func (s sharedBudgetScript) await(ctx context.Context, ordinal int, version string, healthy int) error {
 	for i := range s.Sets {
 		name := fmt.Sprintf("%s-%d", statefulSetName(i), ordinal)
-		err := s.Until(ctx, name+" at "+version, workload.Pods, workload.SetUpLimit, func(v *series.View) bool {
+		err := s.WaitFor(ctx, name+" at "+version, workload.Pods, workload.SetupTimeout, func(v *series.View) bool {
 			return v.Metadata.Name == name && v.Metadata.Labels[driver.VersionLabel] == version && v.Status.Phase == "Running"
 		})
 		if err != nil {
 			return err
 		}
 	}
-	if err := s.Still(ctx, workload.Pods, time.Second, workload.SetUpLimit); err != nil {
+	if err := s.WaitUnchanged(ctx, workload.Pods, time.Second, workload.SetupTimeout); err != nil {
 		return err
 	}
-	return s.Until(ctx, fmt.Sprintf("a budget with %d healthy pods", healthy), workload.Budgets, workload.SetUpLimit, func(v *series.View) bool {
-		return workload.Observed(v) && v.Status.CurrentHealthy == healthy
+	return s.WaitFor(ctx, fmt.Sprintf("a budget with %d healthy pods", healthy), workload.PDBs, workload.SetupTimeout, func(v *series.View) bool {
+		return workload.IsGenerationObserved(v) && v.Status.CurrentHealthy == healthy
 	})
 }
 
 func (s sharedBudgetScript) deploy(ctx context.Context) error {
-	s.Readiness.Open(workload.V1)
-	if err := errors.Join(s.apply(ctx, workload.V1), s.Client.Create(ctx, workload.Budget(s.Namespace, intstr.FromInt(s.MinAvailable)))); err != nil {
+	s.Readiness.ReadyImmediately(workload.V1)
+	if err := errors.Join(s.apply(ctx, workload.V1), s.Client.Create(ctx, workload.NewPDB(s.Namespace, intstr.FromInt(s.MinAvailable)))); err != nil {
 		return err
 	}
 	if err := s.await(ctx, s.Replicas-1, workload.V1, s.pods()); err != nil {
@@ -149,6 +149,6 @@ func (s sharedBudgetScript) evict(ctx context.Context) error {
 }
 
 func (s sharedBudgetScript) settle(ctx context.Context) error {
-	s.Readiness.Open(workload.V2)
+	s.Readiness.ReadyImmediately(workload.V2)
 	return s.await(ctx, 0, workload.V2, s.pods())
 }

@@ -28,7 +28,7 @@ const (
 	atOnce          = "testdata/v1.37.2/kubectl-never-ends"
 )
 
-func TestRealRunsKeepEveryClaim(t *testing.T) {
+func TestRealRecordingsPass(t *testing.T) {
 	t.Parallel()
 	found, err := filepath.Glob("testdata/*/*/" + engine.RecordingFile)
 	if err != nil || len(found) < 12 {
@@ -42,10 +42,10 @@ func TestRealRunsKeepEveryClaim(t *testing.T) {
 }
 
 // nthEviction returns the nth eviction call in a recording.
-func answer(t *testing.T, tape *enginetest.Tape, nth int) *recording.Call {
+func nthEviction(t *testing.T, rec *enginetest.Recording, nth int) *recording.APICall {
 	t.Helper()
-	for i := range tape.Facts {
-		if c := tape.Facts[i].Call; c != nil && c.Resource == "pods/eviction" {
+	for i := range rec.Facts {
+		if c := rec.Facts[i].Call; c != nil && c.Resource == "pods/eviction" {
 			if nth--; nth < 0 {
 				return c
 			}
@@ -55,7 +55,7 @@ func answer(t *testing.T, tape *enginetest.Tape, nth int) *recording.Call {
 	return nil
 }
 
-func grant(c *recording.Call) { c.Code, c.Error, c.Failure = 201, "", nil }
+func grant(c *recording.APICall) { c.Code, c.Error, c.Failure = 201, "", nil }
 
 func every(*recording.Object, *series.View) bool { return true }
 
@@ -63,121 +63,121 @@ func allows(n int) func(*recording.Object, *series.View) bool {
 	return func(_ *recording.Object, v *series.View) bool { return v.Status.DisruptionsAllowed == n }
 }
 
-func ready(_ *recording.Object, v *series.View) bool { return v.Is("Ready", "True") }
+func ready(_ *recording.Object, v *series.View) bool { return v.HasCondition("Ready", "True") }
 
 // deleteReadyPod inserts the deletion of a ready pod at the start of a step.
-func remove(tape *enginetest.Tape, step string) {
-	pod := tape.Find(workload.Pods, 0, ready)
-	tape.Insert(tape.StepBegin(step), pod, func(o *recording.Object) {
+func deleteReadyPod(rec *enginetest.Recording, step string) {
+	pod := rec.Find(workload.Pods, 0, ready)
+	rec.Insert(rec.StepBegin(step), pod, func(o *recording.Object) {
 		o.Change, o.RV = recording.Deleted, 1<<40
 	})
 }
 
-func TestAlteredRecordingsBreakTheClaim(t *testing.T) {
+func TestTamperedRecordingsBreakClaims(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		dir    string
-		alter  func(t *testing.T, tape *enginetest.Tape)
+		alter  func(t *testing.T, rec *enginetest.Recording)
 		claims []string
 	}{
-		"a refusal was a grant": {mustBeAvailable, func(t *testing.T, tape *enginetest.Tape) {
-			grant(answer(t, tape, 3))
+		"a refusal was a grant": {mustBeAvailable, func(t *testing.T, rec *enginetest.Recording) {
+			grant(nthEviction(t, rec, 3))
 		}, []string{"answers"}},
-		"a refusal of the drain was a grant": {endless, func(t *testing.T, tape *enginetest.Tape) {
-			grant(answer(t, tape, 2))
+		"a refusal of the drain was a grant": {endless, func(t *testing.T, rec *enginetest.Recording) {
+			grant(nthEviction(t, rec, 2))
 		}, []string{"answers"}},
-		"an unready pod was let go by IfHealthyBudget": {ifHealthy, func(t *testing.T, tape *enginetest.Tape) {
-			grant(answer(t, tape, 0))
+		"an unready pod was let go by IfHealthyBudget": {ifHealthy, func(t *testing.T, rec *enginetest.Recording) {
+			grant(nthEviction(t, rec, 0))
 		}, []string{"answers"}},
-		"an unready pod was kept by AlwaysAllow": {alwaysAllow, func(t *testing.T, tape *enginetest.Tape) {
-			last := *answer(t, tape, 2)
-			*answer(t, tape, 1) = last
+		"an unready pod was kept by AlwaysAllow": {alwaysAllow, func(t *testing.T, rec *enginetest.Recording) {
+			last := *nthEviction(t, rec, 2)
+			*nthEviction(t, rec, 1) = last
 		}, []string{"answers"}},
-		"another reason": {mustBeAvailable, func(t *testing.T, tape *enginetest.Tape) {
-			answer(t, tape, 0).Failure = []byte(`{"kind":"Status","status":"Failure","code":429,"message":"not now"}`)
+		"another reason": {mustBeAvailable, func(t *testing.T, rec *enginetest.Recording) {
+			nthEviction(t, rec, 0).Failure = []byte(`{"kind":"Status","status":"Failure","code":429,"message":"not now"}`)
 		}, []string{"cause"}},
-		"an error came as a success": {twoBudgets, func(t *testing.T, tape *enginetest.Tape) {
-			answer(t, tape, 1).Code = 201
+		"an error came as a success": {twoBudgets, func(t *testing.T, rec *enginetest.Recording) {
+			nthEviction(t, rec, 1).Code = 201
 		}, []string{"http"}},
-		"a pod went though the budget was spent": {mustBeAvailable, func(_ *testing.T, tape *enginetest.Tape) {
-			remove(tape, eviction.StepEvict)
+		"a pod went though the budget was spent": {mustBeAvailable, func(_ *testing.T, rec *enginetest.Recording) {
+			deleteReadyPod(rec, eviction.StepEvict)
 		}, []string{"live", "ready", "floor"}},
-		"the charge was forgotten": {oneOfThree, func(_ *testing.T, tape *enginetest.Tape) {
-			for i := tape.StepBegin(eviction.StepEvict); i < len(tape.Facts); i++ {
-				if o := tape.Facts[i].Object; o != nil && o.Resource == workload.Budgets {
-					tape.Set(i, 1, "status", "disruptionsAllowed")
+		"the charge was forgotten": {oneOfThree, func(_ *testing.T, rec *enginetest.Recording) {
+			for i := rec.StepBegin(eviction.StepEvict); i < len(rec.Facts); i++ {
+				if o := rec.Facts[i].Object; o != nil && o.Resource == workload.PDBs {
+					rec.Set(i, 1, "status", "disruptionsAllowed")
 				}
 			}
 		}, []string{"allowed"}},
-		"an allowance too many": {oneOfThree, func(_ *testing.T, tape *enginetest.Tape) {
-			tape.Set(tape.Find(workload.Budgets, 2, allows(1)), 2, "status", "disruptionsAllowed")
+		"an allowance too many": {oneOfThree, func(_ *testing.T, rec *enginetest.Recording) {
+			rec.Set(rec.Find(workload.PDBs, 2, allows(1)), 2, "status", "disruptionsAllowed")
 		}, []string{"allowed"}},
-		"a pod counted as healthy for longer": {oneOfThree, func(_ *testing.T, tape *enginetest.Tape) {
-			tape.Set(tape.Find(workload.Budgets, 0, func(_ *recording.Object, v *series.View) bool { return v.Status.CurrentHealthy == 2 }), 4, "status", "currentHealthy")
+		"a pod counted as healthy for longer": {oneOfThree, func(_ *testing.T, rec *enginetest.Recording) {
+			rec.Set(rec.Find(workload.PDBs, 0, func(_ *recording.Object, v *series.View) bool { return v.Status.CurrentHealthy == 2 }), 4, "status", "currentHealthy")
 		}, []string{"healthy"}},
-		"another number desired": {oneOfThree, func(_ *testing.T, tape *enginetest.Tape) {
-			tape.Set(tape.Find(workload.Budgets, 1, allows(1)), 1, "status", "desiredHealthy")
+		"another number desired": {oneOfThree, func(_ *testing.T, rec *enginetest.Recording) {
+			rec.Set(rec.Find(workload.PDBs, 1, allows(1)), 1, "status", "desiredHealthy")
 		}, []string{"desired"}},
-		"a pod was made before one went": {mustBeAvailable, func(_ *testing.T, tape *enginetest.Tape) {
-			tape.Insert(tape.StepBegin(eviction.StepEvict), tape.Find(workload.Pods, 0, every), func(o *recording.Object) {
+		"a pod was made before one went": {mustBeAvailable, func(_ *testing.T, rec *enginetest.Recording) {
+			rec.Insert(rec.StepBegin(eviction.StepEvict), rec.Find(workload.Pods, 0, every), func(o *recording.Object) {
 				o.Name, o.Change, o.RV = "drill-other", recording.Added, 1<<40
 			})
 		}, []string{"no-surge", "live"}},
-		"the ReplicaSet was made larger": {mustBeAvailable, func(_ *testing.T, tape *enginetest.Tape) {
-			at := tape.Insert(tape.StepBegin(eviction.StepEvict), tape.Find(workload.ReplicaSets, 0, every), func(o *recording.Object) { o.RV = 1 << 40 })
-			tape.Set(at, 2, "spec", "replicas")
+		"the ReplicaSet was made larger": {mustBeAvailable, func(_ *testing.T, rec *enginetest.Recording) {
+			at := rec.Insert(rec.StepBegin(eviction.StepEvict), rec.Find(workload.ReplicaSets, 0, every), func(o *recording.Object) { o.RV = 1 << 40 })
+			rec.Set(at, 2, "spec", "replicas")
 		}, []string{"size"}},
-		"the new pod was ready at once": {noBudget, func(_ *testing.T, tape *enginetest.Tape) {
+		"the new pod was ready at once": {noBudget, func(_ *testing.T, rec *enginetest.Recording) {
 			old := ""
-			tape.Find(workload.Pods, 0, func(o *recording.Object, _ *series.View) bool { old = o.Name; return true })
-			at := tape.Find(workload.Pods, 0, func(o *recording.Object, _ *series.View) bool { return o.Name != old })
-			tape.Set(at, []obj{{"type": "Ready", "status": "True"}}, "status", "conditions")
+			rec.Find(workload.Pods, 0, func(o *recording.Object, _ *series.View) bool { old = o.Name; return true })
+			at := rec.Find(workload.Pods, 0, func(o *recording.Object, _ *series.View) bool { return o.Name != old })
+			rec.Set(at, []obj{{"type": "Ready", "status": "True"}}, "status", "conditions")
 		}, []string{"outage"}},
-		"a pod stayed on the node": {drain, func(_ *testing.T, tape *enginetest.Tape) {
-			pod := tape.Find(workload.Pods, 0, ready)
-			tape.Insert(tape.StepBegin(workload.StepQuiet), pod, func(o *recording.Object) { o.Name, o.RV = "drill-stayed", 1<<40 })
+		"a pod stayed on the node": {drain, func(_ *testing.T, rec *enginetest.Recording) {
+			pod := rec.Find(workload.Pods, 0, ready)
+			rec.Insert(rec.StepBegin(workload.StepQuiet), pod, func(o *recording.Object) { o.Name, o.RV = "drill-stayed", 1<<40 })
 		}, []string{"left-on-node"}},
-		"a pod was made nowhere": {drain, func(_ *testing.T, tape *enginetest.Tape) {
-			pod := tape.Find(workload.Pods, 0, func(o *recording.Object, v *series.View) bool {
+		"a pod was made nowhere": {drain, func(_ *testing.T, rec *enginetest.Recording) {
+			pod := rec.Find(workload.Pods, 0, func(o *recording.Object, v *series.View) bool {
 				return len(v.Spec.NodeName) > 7 && v.Spec.NodeName[len(v.Spec.NodeName)-7:] == "-refuge"
 			})
-			tape.Insert(tape.StepBegin(workload.StepQuiet), pod, func(o *recording.Object) { o.Change, o.RV = recording.Deleted, 1<<40 })
+			rec.Insert(rec.StepBegin(workload.StepQuiet), pod, func(o *recording.Object) { o.Change, o.RV = recording.Deleted, 1<<40 })
 		}, []string{"on-other-node"}},
-		"a grant too many, all at once": {atOnce, func(t *testing.T, tape *enginetest.Tape) {
+		"a grant too many, all at once": {atOnce, func(t *testing.T, rec *enginetest.Recording) {
 			for nth := 0; ; nth++ {
-				if c := answer(t, tape, nth); c.Code != 201 {
+				if c := nthEviction(t, rec, nth); c.Code != 201 {
 					grant(c)
 					return
 				}
 			}
 		}, []string{"grants"}},
-		"nothing refused, all at once": {atOnce, func(_ *testing.T, tape *enginetest.Tape) {
-			tape.Facts = slices.DeleteFunc(tape.Facts, func(f recording.Fact) bool {
+		"nothing refused, all at once": {atOnce, func(_ *testing.T, rec *enginetest.Recording) {
+			rec.Facts = slices.DeleteFunc(rec.Facts, func(f recording.Record) bool {
 				return f.Call != nil && f.Call.Resource == "pods/eviction" && f.Call.Code == 429
 			})
 		}, []string{"refusals"}},
-		"a reason of another version": {atOnce, func(t *testing.T, tape *enginetest.Tape) {
-			answer(t, tape, 4).Failure = []byte(`{"kind":"Status","status":"Failure","code":429,"message":"The disruption budget drill needs 3 healthy pods and has 4 currently"}`)
+		"a reason of another version": {atOnce, func(t *testing.T, rec *enginetest.Recording) {
+			nthEviction(t, rec, 4).Failure = []byte(`{"kind":"Status","status":"Failure","code":429,"message":"The disruption budget drill needs 3 healthy pods and has 4 currently"}`)
 		}, []string{"cause"}},
-		"three pods went at once": {atOnce, func(_ *testing.T, tape *enginetest.Tape) {
-			remove(tape, workload.StepQuiet)
+		"three pods went at once": {atOnce, func(_ *testing.T, rec *enginetest.Recording) {
+			deleteReadyPod(rec, workload.StepQuiet)
 		}, []string{"floor"}},
-		"more disruptions allowed than pods give": {atOnce, func(_ *testing.T, tape *enginetest.Tape) {
-			at := tape.Insert(tape.StepBegin(eviction.StepEvict), tape.Find(workload.Budgets, 0, allows(2)), func(o *recording.Object) { o.RV = 1 << 40 })
-			tape.Set(at, 3, "status", "disruptionsAllowed")
+		"more disruptions allowed than pods give": {atOnce, func(_ *testing.T, rec *enginetest.Recording) {
+			at := rec.Insert(rec.StepBegin(eviction.StepEvict), rec.Find(workload.PDBs, 0, allows(2)), func(o *recording.Object) { o.RV = 1 << 40 })
+			rec.Set(at, 3, "status", "disruptionsAllowed")
 		}, []string{"allowed"}},
-		"the budget moved after the end": {mustBeAvailable, func(_ *testing.T, tape *enginetest.Tape) {
-			at := tape.Insert(tape.StepBegin(workload.StepQuiet), tape.Find(workload.Budgets, 0, every), func(o *recording.Object) { o.RV = 1 << 40 })
-			tape.Set(at, obj{"observedGeneration": 1, "disruptionsAllowed": 1}, "status")
-			tape.Facts[at].T++
+		"the budget moved after the end": {mustBeAvailable, func(_ *testing.T, rec *enginetest.Recording) {
+			at := rec.Insert(rec.StepBegin(workload.StepQuiet), rec.Find(workload.PDBs, 0, every), func(o *recording.Object) { o.RV = 1 << 40 })
+			rec.Set(at, obj{"observedGeneration": 1, "disruptionsAllowed": 1}, "status")
+			rec.Facts[at].T++
 		}, []string{"quiet-budget"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			for _, claim := range c.claims {
-				tape := enginetest.Load(t, c.dir)
-				c.alter(t, tape)
-				tape.Breaks(claim)
+				rec := enginetest.Load(t, c.dir)
+				c.alter(t, rec)
+				rec.AssertBreaks(claim)
 			}
 		})
 	}
@@ -185,25 +185,25 @@ func TestAlteredRecordingsBreakTheClaim(t *testing.T) {
 
 // If responses are so slow that new pods become ready first, fewer evictions are refused than
 // predicted.
-func TestNewPodsPayForGrants(t *testing.T) {
+func TestSlowResponsesReduceRefusals(t *testing.T) {
 	t.Parallel()
-	tape := enginetest.Load(t, "testdata/v1.34.2/kubectl-drain-of-30")
-	refused := func(f recording.Fact) bool {
+	rec := enginetest.Load(t, "testdata/v1.34.2/kubectl-drain-of-30")
+	refused := func(f recording.Record) bool {
 		return f.Call != nil && f.Call.Resource == "pods/eviction" && f.Call.Code == 429
 	}
-	most := 0
-	for _, f := range tape.Facts {
+	upper := 0
+	for _, f := range rec.Facts {
 		if refused(f) {
-			most++
+			upper++
 		}
 	}
-	tape.Facts = slices.DeleteFunc(tape.Facts, func(f recording.Fact) bool {
+	rec.Facts = slices.DeleteFunc(rec.Facts, func(f recording.Record) bool {
 		if refused(f) {
-			most--
+			upper--
 		}
-		return refused(f) && most >= 17
+		return refused(f) && upper >= 17
 	})
-	for _, c := range tape.Verdict().Claims {
+	for _, c := range rec.Verdict().Claims {
 		if c.ID == "refusals" && (c.Status != judge.Inconclusive || !strings.Contains(c.Why, "the machine was too slow to tell")) {
 			t.Errorf("%s: %s", c.Status, c.Why)
 		}
@@ -221,20 +221,20 @@ func TestGuards(t *testing.T) {
 		worst     float64
 		status    judge.Status
 	}{
-		{oneOfThree, nil, workload.Gap, 0, judge.Held},
-		{mustBeAvailable, nil, workload.Gap, 0, judge.Held},
-		{noBudget, nil, workload.Gap, 1, judge.Broken},
-		{noBudget, map[string]float64{workload.Gap: 1}, workload.Gap, 1, judge.Held},
-		{drain, nil, eviction.Left, 0, judge.Held},
-		{endless, nil, workload.Gap, 0, judge.Held},
-		{endless, nil, eviction.Left, 2, judge.Broken},
-		{endless, map[string]float64{eviction.Left: 2}, eviction.Left, 2, judge.Held},
-		{atOnce, nil, workload.Gap, 0, judge.Held},
-		{atOnce, nil, eviction.Left, 3, judge.Broken},
+		{oneOfThree, nil, workload.OutageGuard, 0, judge.Held},
+		{mustBeAvailable, nil, workload.OutageGuard, 0, judge.Held},
+		{noBudget, nil, workload.OutageGuard, 1, judge.Broken},
+		{noBudget, map[string]float64{workload.OutageGuard: 1}, workload.OutageGuard, 1, judge.Held},
+		{drain, nil, eviction.PodsLeftGuard, 0, judge.Held},
+		{endless, nil, workload.OutageGuard, 0, judge.Held},
+		{endless, nil, eviction.PodsLeftGuard, 2, judge.Broken},
+		{endless, map[string]float64{eviction.PodsLeftGuard: 2}, eviction.PodsLeftGuard, 2, judge.Held},
+		{atOnce, nil, workload.OutageGuard, 0, judge.Held},
+		{atOnce, nil, eviction.PodsLeftGuard, 3, judge.Broken},
 	} {
-		tape := enginetest.Load(t, c.recording)
-		tape.Header.Guards = c.limits
-		guards := tape.Verdict().Guards
+		rec := enginetest.Load(t, c.recording)
+		rec.Header.Guards = c.limits
+		guards := rec.Verdict().Guards
 		i := slices.IndexFunc(guards, func(g judge.GuardResult) bool { return g.ID == c.guard })
 		if i < 0 {
 			t.Errorf("%s has no guard %s", c.recording, c.guard)
@@ -247,7 +247,7 @@ func TestGuards(t *testing.T) {
 }
 
 // TestObservedValues checks the text that passing claims report as observed.
-func TestWhatWasSeen(t *testing.T) {
+func TestObservedValues(t *testing.T) {
 	t.Parallel()
 	for dir, want := range map[string]map[string]string{
 		drain:  {"left-on-node": "0 pods", "on-other-node": "3 pods"},
@@ -268,16 +268,16 @@ func TestWhatWasSeen(t *testing.T) {
 }
 
 // A quiet period proves nothing if the controller fails the liveness check afterwards.
-func TestADisruptionControllerThatDiedProvesNothing(t *testing.T) {
+func TestDeadControllerIsInconclusive(t *testing.T) {
 	t.Parallel()
-	tape := enginetest.Load(t, mustBeAvailable)
-	begin := tape.StepBegin(eviction.StepAskBudget)
-	for i := len(tape.Facts) - 1; i > begin; i-- {
-		if o := tape.Facts[i].Object; o != nil && o.Resource == workload.Budgets {
-			tape.Drop(i)
+	rec := enginetest.Load(t, mustBeAvailable)
+	begin := rec.StepBegin(eviction.StepPDBLivenessCheck)
+	for i := len(rec.Facts) - 1; i > begin; i-- {
+		if o := rec.Facts[i].Object; o != nil && o.Resource == workload.PDBs {
+			rec.Drop(i)
 		}
 	}
-	if v := tape.Verdict(); v.Outcome != judge.Undecided {
+	if v := rec.Verdict(); v.Outcome != judge.Undecided {
 		t.Errorf("%s, %v", v.Outcome, v.Reasons)
 	}
 }

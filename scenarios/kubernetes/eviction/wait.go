@@ -18,7 +18,7 @@ import (
 // up-to-date PDB status. The responses then do not depend on the controller's speed.
 
 // pods returns the recorder's current pods, sorted by name.
-func (r *run) pods() []corev1.Pod {
+func (r *scriptRun) pods() []corev1.Pod {
 	return objects[corev1.Pod](r.st.Recorder, workload.Pods, r.st.Namespace)
 }
 
@@ -33,7 +33,7 @@ func objects[T any](rec *recorder.Recorder, resource, namespace string) []T {
 	return out
 }
 
-func (r *run) names() []string {
+func (r *scriptRun) names() []string {
 	var out []string
 	for _, pod := range r.pods() {
 		out = append(out, pod.Name)
@@ -59,32 +59,32 @@ func countReady(pods []corev1.Pod) int {
 
 // waitReplaced waits until the evicted pod's replacement is running and the PDB status is current.
 // It then makes the new pods ready, unless they are configured never to be.
-func (r *run) replaced(ctx context.Context) error {
-	if err := r.running(ctx); err != nil || r.Replacement == Never {
+func (r *scriptRun) waitReplaced(ctx context.Context) error {
+	if err := r.waitAllRunning(ctx); err != nil || r.Replacement == ReplacementNeverReady {
 		return err
 	}
-	return r.startUp(ctx)
+	return r.readyNewPods(ctx)
 }
 
 // readyNewPods marks the new pods ready after their startup time. It does so one at a time, so that
 // the controller cannot count two in one reconcile.
-func (r *run) startUp(ctx context.Context) error {
+func (r *scriptRun) readyNewPods(ctx context.Context) error {
 	pods := r.pods()
 	next := countReady(pods) + 1
-	last := len(slices.DeleteFunc(pods, func(pod corev1.Pod) bool { return r.refused[pod.Name] }))
+	last := len(slices.DeleteFunc(pods, func(pod corev1.Pod) bool { return r.unreadyPods[pod.Name] }))
 	if next > last {
 		return nil
 	}
-	if err := r.st.Pass(ctx, r.Startup.Std()); err != nil {
+	if err := r.st.Sleep(ctx, r.Startup.Std()); err != nil {
 		return err
 	}
-	defer r.st.Readiness.After(workload.V1, never)
+	defer r.st.Readiness.ReadyAfter(workload.V1, neverReady)
 	for ; next <= last; next++ {
-		r.st.Readiness.Hold(workload.V1, next)
-		if err := r.readyPods(ctx, next); err != nil {
+		r.st.Readiness.KeepReady(workload.V1, next)
+		if err := r.waitReadyPods(ctx, next); err != nil {
 			return err
 		}
-		if err := r.counted(ctx); err != nil {
+		if err := r.waitPDBsCurrent(ctx); err != nil {
 			return err
 		}
 	}
@@ -93,8 +93,8 @@ func (r *run) startUp(ctx context.Context) error {
 
 // waitAllRunning waits until all desired pods are running, none is terminating, and the PDB status
 // is current.
-func (r *run) running(ctx context.Context) error {
-	err := r.st.Until(ctx, "all pods run", workload.Pods, workload.ControlLimit, func(*series.View) bool {
+func (r *scriptRun) waitAllRunning(ctx context.Context) error {
+	err := r.st.WaitFor(ctx, "all pods run", workload.Pods, workload.ControllerTimeout, func(*series.View) bool {
 		pods := r.pods()
 		return len(pods) == r.Replicas && !slices.ContainsFunc(pods, func(pod corev1.Pod) bool {
 			return pod.DeletionTimestamp != nil || pod.Status.Phase != corev1.PodRunning
@@ -103,24 +103,24 @@ func (r *run) running(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return r.counted(ctx)
+	return r.waitPDBsCurrent(ctx)
 }
 
-func (r *run) readyPods(ctx context.Context, n int) error {
-	return r.st.Until(ctx, fmt.Sprintf("%d pods ready", n), workload.Pods, workload.ControlLimit, func(*series.View) bool {
+func (r *scriptRun) waitReadyPods(ctx context.Context, n int) error {
+	return r.st.WaitFor(ctx, fmt.Sprintf("%d pods ready", n), workload.Pods, workload.ControllerTimeout, func(*series.View) bool {
 		return countReady(r.pods()) == n
 	})
 }
 
 // waitPDBsCurrent waits until every PDB's status reflects its spec and the current pods, with no
 // eviction in progress. The pods must not be changing.
-func (r *run) counted(ctx context.Context) error {
-	if r.Budget == None {
+func (r *scriptRun) waitPDBsCurrent(ctx context.Context) error {
+	if r.Budget == NoPDB {
 		return nil
 	}
-	return r.st.Until(ctx, "the budget counts its pods", workload.Budgets, workload.ControlLimit, func(*series.View) bool {
+	return r.st.WaitFor(ctx, "the budget counts its pods", workload.PDBs, workload.ControllerTimeout, func(*series.View) bool {
 		ready := countReady(r.pods())
-		budgets := objects[policyv1.PodDisruptionBudget](r.st.Recorder, workload.Budgets, r.st.Namespace)
+		budgets := objects[policyv1.PodDisruptionBudget](r.st.Recorder, workload.PDBs, r.st.Namespace)
 		return len(budgets) == r.Budgets && !slices.ContainsFunc(budgets, func(b policyv1.PodDisruptionBudget) bool {
 			return b.Status.ObservedGeneration < b.Generation || b.Generation == 0 ||
 				len(b.Status.DisruptedPods) > 0 || int(b.Status.CurrentHealthy) != ready

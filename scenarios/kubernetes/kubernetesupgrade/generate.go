@@ -13,10 +13,10 @@ type object = map[string]any
 
 // generateWorkloads returns sample workloads of each kind, including every StatefulSet setting that
 // affects how pods are updated.
-func generated(copies int) *manifest.Workloads {
+func generateWorkloads(copies int) *manifest.Workloads {
 	var out []*unstructured.Unstructured
 	add := func(version, kind, name string, spec object) {
-		o := bulkapply.Bare(version, kind, ownNamespace, name)
+		o := bulkapply.NewEmptyObject(version, kind, defaultNamespace, name)
 		o.Object["spec"] = spec
 		out = append(out, o)
 	}
@@ -46,10 +46,10 @@ func generated(copies int) *manifest.Workloads {
 			add("apps/v1", "StatefulSet", name(set.name), workload(name(set.name), set.spec))
 		}
 		add("apps/v1", "DaemonSet", name("agent"), workload(name("agent"), object{}))
-		add("batch/v1", "Job", name("migration"), object{"template": once(object{})})
-		add("batch/v1", "CronJob", name("report"), object{"schedule": "0 0 1 1 *", "jobTemplate": object{"spec": object{"template": once(object{})}}})
+		add("batch/v1", "Job", name("migration"), object{"template": jobTemplate(object{})})
+		add("batch/v1", "CronJob", name("report"), object{"schedule": "0 0 1 1 *", "jobTemplate": object{"spec": object{"template": jobTemplate(object{})}}})
 	}
-	return manifest.WorkloadsOf(out, ownNamespace)
+	return manifest.NewWorkloads(out, defaultNamespace)
 }
 
 func selector(app string) object { return object{"matchLabels": object{"app": app}} }
@@ -60,7 +60,7 @@ func workload(app string, spec object) object {
 	return spec
 }
 
-func once(metadata object) object {
+func jobTemplate(metadata object) object {
 	return object{"metadata": metadata, "spec": containers(object{"restartPolicy": "Never"})}
 }
 

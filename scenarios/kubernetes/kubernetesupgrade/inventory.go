@@ -11,36 +11,36 @@ import (
 // Inventory summarizes the manifests, with everything that the prediction depends on.
 type Inventory struct {
 	// Digest identifies the manifests. A run fails if they have changed since it was planned.
-	Digest  string   `json:"digest"`
-	Members []Member `json:"members"`
+	Digest  string            `json:"digest"`
+	Objects []InventoryObject `json:"members"`
 	// Problems lists the documents that could not be read. Skipped counts the objects that are not
 	// part of the run.
 	Problems []manifest.Remark `json:"problems,omitempty"`
-	LeftOut  int               `json:"leftOut,omitempty"`
+	Skipped  int               `json:"leftOut,omitempty"`
 }
 
 // InventoryObject describes one object that a controller manages.
-type Member struct {
+type InventoryObject struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
-	Place     string `json:"place"`
+	Location  string `json:"place"`
 	k8supgrade.Workload
 }
 
 // Key returns "namespace/name".
-func (m Member) Key() string { return m.Namespace + "/" + m.Name }
+func (m InventoryObject) Key() string { return m.Namespace + "/" + m.Name }
 
-func (m Member) String() string { return m.Kind + " " + m.Key() }
+func (m InventoryObject) String() string { return m.Kind + " " + m.Key() }
 
 // resourceByKind maps the kinds that controllers manage to their recorded resource names.
-var looked = map[string]string{
+var resourceByKind = map[string]string{
 	"Deployment": "deployments.apps", "ReplicaSet": "replicasets.apps", "StatefulSet": "statefulsets.apps", "DaemonSet": "daemonsets.apps",
 	"Job": "jobs.batch", "CronJob": "cronjobs.batch",
 	"PodDisruptionBudget": "poddisruptionbudgets.policy", "HorizontalPodAutoscaler": "horizontalpodautoscalers.autoscaling",
 }
 
 func inventory(f *manifest.Workloads) *Inventory {
-	out := &Inventory{Digest: f.Digest, Problems: f.Problems, LeftOut: len(f.LeftOut)}
+	out := &Inventory{Digest: f.Digest, Problems: f.Problems, Skipped: len(f.LeftOut)}
 	var scalers []manifest.Scaler
 	for _, o := range f.Objects {
 		if s, is := manifest.ScalerOf(o); is {
@@ -48,18 +48,18 @@ func inventory(f *manifest.Workloads) *Inventory {
 		}
 	}
 	for _, o := range f.Objects {
-		if looked[o.GetKind()] == "" {
+		if resourceByKind[o.GetKind()] == "" {
 			continue
 		}
-		m := Member{Namespace: o.GetNamespace(), Name: o.GetName(), Place: o.Place(), Workload: k8supgrade.Workload{Kind: o.GetKind()}}
+		m := InventoryObject{Namespace: o.GetNamespace(), Name: o.GetName(), Location: o.Location(), Workload: k8supgrade.Workload{Kind: o.GetKind()}}
 		if m.Kind == "StatefulSet" {
-			spec := manifest.Mapping(o.Object, "spec")
-			strategy := manifest.Mapping(spec, "updateStrategy")
-			m.Replicas, m.Partition = number(spec["replicas"], 1), number(manifest.Mapping(strategy, "rollingUpdate")["partition"], 0)
-			m.Replicas = bounded(o, m.Replicas, scalers)
+			spec := manifest.MapAt(o.Object, "spec")
+			strategy := manifest.MapAt(spec, "updateStrategy")
+			m.Replicas, m.Partition = number(spec["replicas"], 1), number(manifest.MapAt(strategy, "rollingUpdate")["partition"], 0)
+			m.Replicas = clampToAutoscaler(o, m.Replicas, scalers)
 			m.OnDelete = strategy["type"] == "OnDelete"
 		}
-		out.Members = append(out.Members, m)
+		out.Objects = append(out.Objects, m)
 	}
 	return out
 }
@@ -67,10 +67,10 @@ func inventory(f *manifest.Workloads) *Inventory {
 // clampToAutoscaler limits replicas to the bounds of the object's autoscaler. An HPA enforces its
 // bounds even without metrics, unless replicas is 0 (pkg/controller/podautoscaler/horizontal.go,
 // reconcileAutoscaler).
-func bounded(o manifest.Object, replicas int, scalers []manifest.Scaler) int {
+func clampToAutoscaler(o manifest.Object, replicas int, scalers []manifest.Scaler) int {
 	for _, s := range scalers {
 		if replicas > 0 && s.Scales(o) {
-			return max(s.Least, min(s.Most, replicas))
+			return max(s.Min, min(s.Max, replicas))
 		}
 	}
 	return replicas
@@ -89,7 +89,7 @@ func number(value any, fallback int) int {
 // kinds returns the distinct kinds in the inventory, sorted by name.
 func (i *Inventory) kinds() []string {
 	var out []string
-	for _, m := range i.Members {
+	for _, m := range i.Objects {
 		out = append(out, m.Kind)
 	}
 	slices.SortFunc(out, cmp.Compare)

@@ -26,7 +26,7 @@ const (
 
 // watchedResources returns the resources that must not change in a steady state: workloads and the
 // objects they own. PDBs and HPAs are omitted, because their status only follows the pods.
-func watched() []string {
+func watchedResources() []string {
 	return []string{"pods", "controllerrevisions.apps", "deployments.apps", "replicasets.apps", "statefulsets.apps", "daemonsets.apps", "jobs.batch", "cronjobs.batch"}
 }
 
@@ -35,7 +35,7 @@ var everything = regexp.MustCompile(`^(.*)$`)
 func definitions() []series.Definition {
 	gone := series.Text("")
 	owned := func(name, resource string) series.Definition {
-		return series.Definition{Name: name, Each: &series.EachObject{Resource: resource, Gone: &gone, Value: func(v *series.View) (series.Value, bool) {
+		return series.Definition{Name: name, Each: &series.EachObject{Resource: resource, Deleted: &gone, Value: func(v *series.View) (series.Value, bool) {
 			for _, o := range v.Metadata.OwnerReferences {
 				if o.Controller {
 					return series.Text(o.Kind + " " + v.Metadata.Namespace + "/" + o.Name + " " + v.Metadata.UID), true
@@ -46,12 +46,12 @@ func definitions() []series.Definition {
 	}
 	out := []series.Definition{
 		owned(seriesPod, "pods"), owned(seriesSet, "replicasets.apps"), owned(seriesRevision, "controllerrevisions.apps"),
-		{Name: seriesRejected, Log: &series.FromLog{Component: bulkapply.Rejected, Match: everything}},
+		{Name: seriesRejected, Log: &series.FromLog{Component: bulkapply.RejectionLogName, Match: everything}},
 		{Name: seriesDisturbed, Unit: "pods", Doc: guardSentence, Sample: &series.FromSample{Series: seriesDisturbed}},
 	}
-	for _, kind := range slices.Sorted(maps.Keys(looked)) {
+	for _, kind := range slices.Sorted(maps.Keys(resourceByKind)) {
 		out = append(out, series.Definition{Name: seriesGeneration + " " + kind, Each: &series.EachObject{
-			Resource: looked[kind], Gone: &gone, Value: func(v *series.View) (series.Value, bool) {
+			Resource: resourceByKind[kind], Deleted: &gone, Value: func(v *series.View) (series.Value, bool) {
 				return series.Text(fmt.Sprint("generation ", v.Metadata.Generation)), true
 			},
 		}})
@@ -60,17 +60,17 @@ func definitions() []series.Definition {
 }
 
 // observation holds what happened to an object during an interval.
-type seen struct {
+type observation struct {
 	known              bool
 	written            bool // its spec changed
 	revisions, sets    int  // new ControllerRevisions and ReplicaSets
 	podsMade, podsGone int
-	pods               []time.Duration // when each deleted pod ended
+	podEndTimes        []time.Duration // when each deleted pod ended
 	refs               []string
 }
 
 // effect classifies the observation as one of the model's effects. It returns "" if none matches.
-func (s seen) effect() k8supgrade.Effect {
+func (s observation) effect() k8supgrade.Effect {
 	switch {
 	case s.written || s.sets > 0 || s.revisions > 1:
 	case s.revisions == 1 && s.podsGone > 0 && s.podsGone == s.podsMade:
@@ -84,7 +84,7 @@ func (s seen) effect() k8supgrade.Effect {
 	return ""
 }
 
-func (s seen) String() string {
+func (s observation) String() string {
 	var out []string
 	if s.written {
 		out = append(out, "its spec was written")
@@ -104,19 +104,19 @@ func (s seen) String() string {
 }
 
 // observationReader extracts observations from a recording. It indexes the series once.
-type reader struct {
+type observationReader struct {
 	set *series.Set
 	// owned holds the series of owned objects, keyed by series prefix and then by the owner's "Kind
 	// namespace/name".
-	of map[string]map[string][]*series.Series
+	owned map[string]map[string][]*series.Series
 }
 
-func newReader(set *series.Set) *reader {
-	r := &reader{set: set, of: map[string]map[string][]*series.Series{}}
+func newReader(set *series.Set) *observationReader {
+	r := &observationReader{set: set, owned: map[string]map[string][]*series.Series{}}
 	above := map[string]string{} // maps each ReplicaSet to its owner
 	for _, family := range []string{seriesSet, seriesRevision, seriesPod} {
-		r.of[family] = map[string][]*series.Series{}
-		for _, s := range set.Beginning(family + "/") {
+		r.owned[family] = map[string][]*series.Series{}
+		for _, s := range set.WithPrefix(family + "/") {
 			if len(s.Points) == 0 {
 				continue
 			}
@@ -128,14 +128,14 @@ func newReader(set *series.Set) *reader {
 			if higher := above[owner]; higher != "" {
 				owner = higher
 			}
-			r.of[family][owner] = append(r.of[family][owner], s)
+			r.owned[family][owner] = append(r.owned[family][owner], s)
 		}
 	}
 	return r
 }
 
-func (r *reader) observe(m Member, in series.Interval) seen {
-	var out seen
+func (r *observationReader) observe(m InventoryObject, in series.Interval) observation {
+	var out observation
 	if s, err := r.set.Get(seriesGeneration + " " + m.Kind + "/" + m.Key()); err == nil {
 		begin, known := s.At(in.From)
 		out.known = known && begin.Value != series.Text("")
@@ -145,15 +145,15 @@ func (r *reader) observe(m Member, in series.Interval) seen {
 	out.sets, _ = r.count(seriesSet, m, in, &out)
 	out.podsMade, out.podsGone = r.count(seriesPod, m, in, &out)
 	if m.Kind == "Job" || m.Kind == "CronJob" { // these create and delete pods in normal operation
-		out.podsMade, out.podsGone, out.pods = 0, 0, nil
+		out.podsMade, out.podsGone, out.podEndTimes = 0, 0, nil
 	}
 	return out
 }
 
 // count returns how many of a workload's owned objects were created and deleted. An object that was
 // replaced under the same name counts as both, even if the watch missed the deletion.
-func (r *reader) count(family string, m Member, in series.Interval, out *seen) (made, gone int) {
-	for _, s := range r.of[family][m.String()] {
+func (r *observationReader) count(family string, m InventoryObject, in series.Interval, out *observation) (made, gone int) {
+	for _, s := range r.owned[family][m.String()] {
 		before := ""
 		for _, p := range s.Points {
 			now := p.Value.Text
@@ -173,17 +173,17 @@ func (r *reader) count(family string, m Member, in series.Interval, out *seen) (
 	return made, gone
 }
 
-func (s *seen) ended(family string, p series.Point) {
+func (s *observation) ended(family string, p series.Point) {
 	if family == seriesPod {
-		s.pods = append(s.pods, p.T)
+		s.podEndTimes = append(s.podEndTimes, p.T)
 	}
 }
 
-func (s *seen) note(p series.Point) {
-	if p.Ref != "" && len(s.refs) < mostRefs {
+func (s *observation) note(p series.Point) {
+	if p.Ref != "" && len(s.refs) < maxRefs {
 		s.refs = append(s.refs, p.Ref)
 	}
 }
 
 // maxRefs limits how many objects a finding refers to.
-const mostRefs = 6
+const maxRefs = 6

@@ -21,21 +21,21 @@ const (
 )
 
 // claimBuilder builds the prediction for a set of manifests and a sequence of upgrades.
-type key struct {
+type claimBuilder struct {
 	*Params
-	changes []change
+	changes []componentUpgrade
 }
 
 // Predict returns the effect of the control plane upgrade on each object.
 func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := *in.Params.(*Params)
-	if p.Inventory == nil && p.Fleet != "" {
+	if p.Inventory == nil && p.Manifests != "" {
 		return judge.Prediction{}, errors.New("the parameters do not say what the fleet has: plan the run again")
 	}
 	if p.Inventory == nil {
-		p.Inventory = inventory(generated(p.Copies))
+		p.Inventory = inventory(generateWorkloads(p.Copies))
 	}
-	k := key{&p, p.changes()}
+	k := claimBuilder{&p, p.upgrades()}
 	return judge.Prediction{
 		Model: "handover", Claims: k.claims(), Guards: []judge.Guard{k.guard(in.Guards[GuardDisturbed])}, Definitions: definitions(),
 		Computed: k.computed, Tables: k.tables(), TablesFirst: true, Notes: k.notes(),
@@ -47,42 +47,42 @@ func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 
 // predictEffect returns the upgrade's effect on an object. Only a controller manager upgrade can
 // have one.
-func (c change) over(m Member) k8supgrade.Outcome {
-	if c.part != cluster.ControllerManager {
+func (c componentUpgrade) predictEffect(m InventoryObject) k8supgrade.Outcome {
+	if c.component != cluster.ControllerManager {
 		return k8supgrade.Outcome{Effect: k8supgrade.Untouched}
 	}
-	return k8supgrade.Over(m.Workload, scenario.ModelVersion(c.from), scenario.ModelVersion(c.to))
+	return k8supgrade.Predict(m.Workload, scenario.ModelVersion(c.from), scenario.ModelVersion(c.to))
 }
 
 // window covers all component upgrades.
-func (k key) window() series.Window {
+func (k claimBuilder) window() series.Window {
 	return series.Window{From: k.changes[0].step(stepStart), To: k.changes[len(k.changes)-1].step(stepWatch)}
 }
 
-func (k key) claims() []judge.Claim {
+func (k claimBuilder) claims() []judge.Claim {
 	out := []judge.Claim{{
 		ID: "loaded", Sentence: "every object of the fleet was read, and taken by the API server",
-		Basis: []string{"formula: the list of problems is empty"}, Check: loaded{k},
+		Basis: []string{"formula: the list of problems is empty"}, Check: loadedCheck{k},
 	}}
 	for _, c := range k.changes {
-		program := "cmd/" + c.part + " (" + scenario.ModelVersion(c.to) + ")"
+		program := "cmd/" + c.component + " (" + scenario.ModelVersion(c.to) + ")"
 		out = append(out, judge.Claim{
-			ID: c.step("starts"), Sentence: "the release starts on what the older one left", Basis: []string{program}, Check: judge.Done{Step: c.step(stepStart)},
+			ID: c.step("starts"), Sentence: "the release starts on what the older one left", Basis: []string{program}, Check: judge.StepSucceeded{Step: c.step(stepStart)},
 		})
 		for _, kind := range k.Inventory.kinds() {
-			members := slices.DeleteFunc(slices.Clone(k.Inventory.Members), func(m Member) bool { return m.Kind != kind })
+			members := slices.DeleteFunc(slices.Clone(k.Inventory.Objects), func(m InventoryObject) bool { return m.Kind != kind })
 			out = append(out, judge.Claim{
-				ID: c.step(kind + "s under"), Sentence: "what becomes of them", Basis: c.basis(members, program), Check: fates{c, members, k.Watch.Std()},
+				ID: c.step(kind + "s under"), Sentence: "what becomes of them", Basis: c.basis(members, program), Check: effectsCheck{c, members, k.Watch.Std()},
 			})
 		}
 	}
 	return out
 }
 
-func (c change) basis(members []Member, program string) []string {
+func (c componentUpgrade) basis(members []InventoryObject, program string) []string {
 	var out []string
 	for _, m := range members {
-		out = append(out, c.over(m).Basis...)
+		out = append(out, c.predictEffect(m).Basis...)
 	}
 	if slices.Sort(out); len(out) == 0 {
 		return []string{program + ": nothing in it writes to an object that is as it was left"}
@@ -90,11 +90,11 @@ func (c change) basis(members []Member, program string) []string {
 	return slices.Compact(out)
 }
 
-func (k key) guard(limit float64) judge.Guard {
+func (k claimBuilder) guard(limit float64) judge.Guard {
 	expected := 0.0
 	for _, c := range k.changes {
-		for _, m := range k.Inventory.Members {
-			expected += float64(c.over(m).Pods)
+		for _, m := range k.Inventory.Objects {
+			expected += float64(c.predictEffect(m).Pods)
 		}
 	}
 	return judge.Guard{ID: GuardDisturbed, Sentence: guardSentence, Series: seriesDisturbed, Limit: limit, Expected: &expected, Window: k.window()}
@@ -102,7 +102,7 @@ func (k key) guard(limit float64) judge.Guard {
 
 // computed derives the series that counts deleted pods. It declares no source resources, because a
 // gap in a watch hides only when a pod was deleted, not that it was.
-func (k key) computed(set *series.Set) []*series.Series {
+func (k claimBuilder) computed(set *series.Set) []*series.Series {
 	out := &series.Series{Name: seriesDisturbed, Unit: "pods", Doc: guardSentence}
 	in, ok := set.Resolve(k.window())
 	if !ok {
@@ -110,8 +110,8 @@ func (k key) computed(set *series.Set) []*series.Series {
 	}
 	r := newReader(set)
 	var ended []time.Duration
-	for _, m := range k.Inventory.Members {
-		ended = append(ended, r.observe(m, in).pods...)
+	for _, m := range k.Inventory.Objects {
+		ended = append(ended, r.observe(m, in).podEndTimes...)
 	}
 	slices.Sort(ended)
 	out.Points = []series.Point{{T: in.From}}
@@ -122,12 +122,12 @@ func (k key) computed(set *series.Set) []*series.Series {
 }
 
 // tables lists the objects that each release affects.
-func (k key) tables() []judge.Table {
+func (k claimBuilder) tables() []judge.Table {
 	touched := judge.Table{Title: "Objects that the change touches", Head: []string{"by", "object", "effect", "why", "what to do"}}
 	for _, c := range k.changes {
-		for _, m := range k.Inventory.Members {
-			if o := c.over(m); o.Effect != k8supgrade.Untouched {
-				touched.Rows = append(touched.Rows, []string{c.to, m.String(), told(o), o.Why, o.Advice})
+		for _, m := range k.Inventory.Objects {
+			if o := c.predictEffect(m); o.Effect != k8supgrade.Untouched {
+				touched.Rows = append(touched.Rows, []string{c.to, m.String(), formatOutcome(o), o.Why, o.Advice})
 			}
 		}
 	}
@@ -137,33 +137,33 @@ func (k key) tables() []judge.Table {
 	return []judge.Table{touched}
 }
 
-func told(o k8supgrade.Outcome) string {
+func formatOutcome(o k8supgrade.Outcome) string {
 	if o.Pods > 0 {
 		return fmt.Sprintf("%s, %d pods", o.Effect, o.Pods)
 	}
 	return string(o.Effect)
 }
 
-func (k key) notes() []string {
+func (k claimBuilder) notes() []string {
 	var out []string
 	for _, c := range k.changes {
-		if c.part == cluster.ControllerManager {
-			out = append(out, fmt.Sprintf("by %s: %s", c.to, fates{change: c, of: k.Inventory.Members}.Predicted()))
+		if c.component == cluster.ControllerManager {
+			out = append(out, fmt.Sprintf("by %s: %s", c.to, effectsCheck{componentUpgrade: c, members: k.Inventory.Objects}.Predicted()))
 		}
 	}
 	if n := len(k.Inventory.Problems); n > 0 {
 		out = append(out, fmt.Sprintf("%d documents are not loaded, the first is %s", n, k.Inventory.Problems[0]))
 	}
-	if k.Inventory.LeftOut > 0 {
-		out = append(out, fmt.Sprintf("%d objects were left out, as simulated pods do without them", k.Inventory.LeftOut))
+	if k.Inventory.Skipped > 0 {
+		out = append(out, fmt.Sprintf("%d objects were left out, as simulated pods do without them", k.Inventory.Skipped))
 	}
 	return out
 }
 
 // formatCounts returns a summary such as "4 untouched, 3 restarted".
-func counted(n map[string]int) string {
+func formatCounts(n map[string]int) string {
 	var out []string
-	for _, what := range []string{string(k8supgrade.Untouched), string(k8supgrade.Revised), string(k8supgrade.Restarted), otherwise, untold} {
+	for _, what := range []string{string(k8supgrade.Untouched), string(k8supgrade.Revised), string(k8supgrade.Restarted), effectUnexpected, effectUnknown} {
 		if n[what] > 0 {
 			out = append(out, fmt.Sprintf("%d %s", n[what], what))
 		}

@@ -15,53 +15,53 @@ const restarted = "../../../results/baselines/kubernetes-upgrade/1.33.4-to-1.34.
 
 func TestRealRecordingsPass(t *testing.T) {
 	t.Parallel()
-	enginetest.Pass(t, restarted)
+	enginetest.AssertPass(t, restarted)
 }
 
-func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
+func TestTamperedRecordingsBreakClaims(t *testing.T) {
 	t.Parallel()
 	const watch = "watch kube-controller-manager v1.34.0"
 	named := func(name string) func(*recording.Object, *series.View) bool {
 		return func(o *recording.Object, _ *series.View) bool { return o.Name == name }
 	}
 	for name, c := range map[string]struct {
-		alter func(tp *enginetest.Tape)
+		alter func(tp *enginetest.Recording)
 		claim string
 	}{
-		"a pod of a StatefulSet stays": {func(tp *enginetest.Tape) {
-			tp.Keep(func(_ int, f *recording.Fact) bool {
+		"a pod of a StatefulSet stays": {func(tp *enginetest.Recording) {
+			tp.Keep(func(_ int, f *recording.Record) bool {
 				return f.Object == nil || f.Object.Name != "db-0" || f.Object.Change == recording.Added && f.T < tp.Facts[tp.StepBegin(watch)].T
 			})
 		}, "StatefulSets under kube-controller-manager v1.34.0"},
-		"the API server does not start": {func(tp *enginetest.Tape) {
+		"the API server does not start": {func(tp *enginetest.Recording) {
 			for i, f := range tp.Facts {
 				if f.Step != nil && f.Step.Name == "start kube-apiserver v1.34.0" && f.Step.Phase == "end" {
-					tp.Facts[i].Step = &recording.Step{Name: f.Step.Name, Phase: "end", Error: "it ended"}
+					tp.Facts[i].Step = &recording.StepEvent{Name: f.Step.Name, Phase: "end", Error: "it ended"}
 				}
 			}
 		}, "starts kube-apiserver v1.34.0"},
-		"somebody edits the Deployment": {func(tp *enginetest.Tape) {
+		"somebody edits the Deployment": {func(tp *enginetest.Recording) {
 			i := tp.Find("deployments.apps", 0, named("web"))
 			edited := tp.Insert(tp.StepBegin(watch), i, func(o *recording.Object) { o.Change = recording.Modified })
 			tp.Set(edited, 7, "metadata", "generation")
 		}, "Deployments under kube-controller-manager v1.34.0"},
-		"the DaemonSet gets no revision": {func(tp *enginetest.Tape) {
+		"the DaemonSet gets no revision": {func(tp *enginetest.Recording) {
 			begin := tp.Facts[tp.StepBegin(watch)].T
-			tp.Keep(func(_ int, f *recording.Fact) bool {
+			tp.Keep(func(_ int, f *recording.Record) bool {
 				return f.Object == nil || f.Object.Resource != "controllerrevisions.apps" || f.T < begin || f.Object.Name[:5] != "agent"
 			})
 		}, "DaemonSets under kube-controller-manager v1.34.0"},
 	} {
-		enginetest.AlterBreaks(t, name, restarted, c.alter, c.claim)
+		enginetest.AssertTamperingBreaks(t, name, restarted, c.alter, c.claim)
 	}
 }
 
 // A stalled controller manager changes nothing, so the result must be inconclusive.
-func TestAPartWithoutASignOfLifeProvesNothing(t *testing.T) {
+func TestStalledComponentIsInconclusive(t *testing.T) {
 	t.Parallel()
 	tp := enginetest.Load(t, restarted)
 	begin := tp.Facts[tp.StepBegin("watch kube-controller-manager v1.34.0")].T
-	tp.Keep(func(_ int, f *recording.Fact) bool {
+	tp.Keep(func(_ int, f *recording.Record) bool {
 		return f.T < begin || f.Sample == nil || f.Sample.Labels[recording.PartLabel] != "kube-controller-manager"
 	})
 	for _, c := range tp.Verdict().Claims {
@@ -71,11 +71,11 @@ func TestAPartWithoutASignOfLifeProvesNothing(t *testing.T) {
 	}
 }
 
-func TestAFleetThatWasNotTakenIsNotLoaded(t *testing.T) {
+func TestRejectedObjectsAreReported(t *testing.T) {
 	t.Parallel()
 	tp := enginetest.Load(t, restarted)
 	i := tp.StepBegin("deploy the fleet") + 1
-	tp.Facts = slices.Insert(tp.Facts, i, recording.Fact{T: tp.Facts[i].T, Log: &recording.Log{Component: bulkapply.Rejected, Line: "web is invalid"}})
+	tp.Facts = slices.Insert(tp.Facts, i, recording.Record{T: tp.Facts[i].T, Log: &recording.Log{Component: bulkapply.RejectionLogName, Line: "web is invalid"}})
 	if c := tp.Verdict().Claims[0]; c.ID != "loaded" || c.Status != "inconclusive" {
 		t.Errorf("%s is %s: %s", c.ID, c.Status, c.Why)
 	}

@@ -17,13 +17,13 @@ import (
 
 // Params holds the parameters of the kubernetes-upgrade scenario.
 type Params struct {
-	From    string            `json:"from" doc:"release that the fleet lives under"`
-	Through []string          `json:"through,omitempty" doc:"releases on the way, as a control plane takes one minor version at a time: [v1.34.3]"`
-	To      string            `json:"to" doc:"release that takes its place in the end"`
-	Fleet   string            `json:"fleet" doc:"manifests of your own: a directory, a file, or - for standard input; empty: a generated fleet"`
-	Copies  int               `json:"copies" min:"1" max:"100" doc:"how many of each workload a generated fleet has"`
-	Calm    scenario.Duration `json:"calm" doc:"how long nothing may have changed before a release is, and before what follows is judged"`
-	Watch   scenario.Duration `json:"watch" min:"1s" doc:"how long the fleet is watched at least after each change"`
+	From       string            `json:"from" doc:"release that the fleet lives under"`
+	Through    []string          `json:"through,omitempty" doc:"releases on the way, as a control plane takes one minor version at a time: [v1.34.3]"`
+	To         string            `json:"to" doc:"release that takes its place in the end"`
+	Manifests  string            `json:"fleet" doc:"manifests of your own: a directory, a file, or - for standard input; empty: a generated fleet"`
+	Copies     int               `json:"copies" min:"1" max:"100" doc:"how many of each workload a generated fleet has"`
+	SettleTime scenario.Duration `json:"calm" doc:"how long nothing may have changed before a release is, and before what follows is judged"`
+	Watch      scenario.Duration `json:"watch" min:"1s" doc:"how long the fleet is watched at least after each change"`
 	// Inventory holds what was read from the manifests when the run was planned.
 	Inventory *Inventory `json:"inventory,omitempty" derived:"yes"`
 }
@@ -33,11 +33,11 @@ type Params struct {
 type Scenario struct{}
 
 var (
-	_ scenario.Upgrader    = Scenario{}
-	_ scenario.Loader      = Scenario{}
-	_ scenario.Clusterwide = Scenario{}
-	_ scenario.Exclusive   = Scenario{}
-	_ scenario.GuardNames  = Scenario{}
+	_ scenario.Upgrader      = Scenario{}
+	_ scenario.Loader        = Scenario{}
+	_ scenario.Clusterwide   = Scenario{}
+	_ scenario.Exclusive     = Scenario{}
+	_ scenario.GuardProvider = Scenario{}
 )
 
 func (Scenario) Name() string { return "kubernetes-upgrade" }
@@ -59,7 +59,7 @@ func (Scenario) Clusterwide() bool { return true }
 func (Scenario) Exclusive(any) bool { return true }
 
 func (Scenario) Defaults() any {
-	return &Params{From: "v1.33.4", To: "v1.34.3", Copies: 1, Calm: scenario.Duration(3 * time.Second), Watch: scenario.Duration(10 * time.Second)}
+	return &Params{From: "v1.33.4", To: "v1.34.3", Copies: 1, SettleTime: scenario.Duration(3 * time.Second), Watch: scenario.Duration(10 * time.Second)}
 }
 
 // releases returns all Kubernetes versions of the run, in order.
@@ -72,22 +72,22 @@ func (Scenario) Releases(params any) map[string][]string {
 }
 
 // defaultNamespace is used for objects that specify no namespace.
-const ownNamespace = "drill"
+const defaultNamespace = "drill"
 
 func (p *Params) read() (*manifest.Workloads, error) {
-	if p.Fleet == "" {
-		return generated(p.Copies), nil
+	if p.Manifests == "" {
+		return generateWorkloads(p.Copies), nil
 	}
-	return manifest.ReadWorkloads(p.Fleet, ownNamespace)
+	return manifest.ReadWorkloads(p.Manifests, defaultNamespace)
 }
 
 // Load reads the manifests and stores their inventory in the parameters.
 func (Scenario) Load(params any, dir func(string) string) error {
 	p := params.(*Params)
-	p.Fleet = manifest.Locate(dir("fleet"), p.Fleet)
+	p.Manifests = manifest.Locate(dir("fleet"), p.Manifests)
 	f, err := p.read()
 	if err != nil {
-		return scenario.Refuse("fleet", "%v", err)
+		return scenario.NewFieldError("fleet", "%v", err)
 	}
 	p.Inventory = inventory(f)
 	return nil
@@ -114,9 +114,9 @@ func (Scenario) Check(params any, _ map[string]string) error {
 		}
 		switch before := all[i-1]; {
 		case semver.Compare(scenario.ModelVersion(release), scenario.ModelVersion(before)) < 0:
-			return scenario.Refuse(field, "%s is older than %s: a control plane is not taken back", release, before)
+			return scenario.NewFieldError(field, "%s is older than %s: a control plane is not taken back", release, before)
 		case minor(release)-minor(before) > 1:
-			return scenario.Refuse(field, "%s is %d minor versions after %s, and a control plane takes one at a time: name the releases on the way in through, beginning with the latest patch of v1.%d", release, minor(release)-minor(before), before, minor(before)+1)
+			return scenario.NewFieldError(field, "%s is %d minor versions after %s, and a control plane takes one at a time: name the releases on the way in through, beginning with the latest patch of v1.%d", release, minor(release)-minor(before), before, minor(before)+1)
 		}
 	}
 	return nil
@@ -131,14 +131,14 @@ func minor(release string) int {
 
 // ExpectedDuration adds up the setup time, the waits after each component upgrade, and a short time
 // per workload.
-func (Scenario) Expected(params any) time.Duration {
+func (Scenario) ExpectedDuration(params any) time.Duration {
 	p := params.(*Params)
 	changes := 2 * time.Duration(len(p.releases())-1)
 	members := 0
 	if p.Inventory != nil {
-		members = len(p.Inventory.Members)
+		members = len(p.Inventory.Objects)
 	}
-	return 20*time.Second + changes*(p.Watch.Std()+p.Calm.Std()+5*time.Second) + time.Duration(members)*300*time.Millisecond
+	return 20*time.Second + changes*(p.Watch.Std()+p.SettleTime.Std()+5*time.Second) + time.Duration(members)*300*time.Millisecond
 }
 
 func (Scenario) Guards() map[string]string {

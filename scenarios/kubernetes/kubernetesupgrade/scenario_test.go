@@ -7,7 +7,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 )
 
-func TestAControlPlaneGoesUpByOneMinorVersionAtATime(t *testing.T) {
+func TestCheckEnforcesVersionSkewPolicy(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		from    string
@@ -34,7 +34,7 @@ func TestAControlPlaneGoesUpByOneMinorVersionAtATime(t *testing.T) {
 	}
 }
 
-func TestTheWorstOfAFleetIsToldFirst(t *testing.T) {
+func TestAffectedObjectsAreListedFirst(t *testing.T) {
 	t.Parallel()
 	for to, want := range map[string]float64{"v1.34.0": 7, "v1.34.3": 0} {
 		p := Scenario{}.Defaults().(*Params)

@@ -17,36 +17,38 @@ import (
 // the component and its version.
 const (
 	stepDeploy = "deploy the fleet"
-	stepCalm   = "calm"
+	stepSettle = "calm"
 	stepStart  = "start"
 	stepWatch  = "watch"
 )
 
 // Timeouts for the workloads to become idle. They end a run that has gone wrong.
 const (
-	settleLimit   = 60 * time.Second
-	settleForEach = time.Second
+	settleLimit         = 60 * time.Second
+	settleTimePerObject = time.Second
 	// pollInterval is the time between two checks of the recorded state.
-	look = 200 * time.Millisecond
+	pollInterval = 200 * time.Millisecond
 )
 
 // componentUpgrade is the upgrade of one control plane component. The API server goes first, as the
 // version skew policy requires.
-type change struct{ part, from, to string }
+type componentUpgrade struct{ component, from, to string }
 
-func (p *Params) changes() []change {
-	var out []change
+func (p *Params) upgrades() []componentUpgrade {
+	var out []componentUpgrade
 	all := p.releases()
 	for i, to := range all[1:] {
-		out = append(out, change{cluster.APIServer, all[i], to}, change{cluster.ControllerManager, all[i], to})
+		out = append(out, componentUpgrade{cluster.APIServer, all[i], to}, componentUpgrade{cluster.ControllerManager, all[i], to})
 	}
 	return out
 }
 
-func (c change) step(what string) string { return fmt.Sprintf("%s %s %s", what, c.part, c.to) }
+func (c componentUpgrade) step(what string) string {
+	return fmt.Sprintf("%s %s %s", what, c.component, c.to)
+}
 
 // Script deploys the workloads and then upgrades the control plane.
-func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error {
+func (Scenario) Script(ctx context.Context, params any, st *driver.Driver) error {
 	p := params.(*Params)
 	if p.Inventory == nil {
 		return errors.New("the parameters do not say what the fleet has: plan the run again")
@@ -56,33 +58,33 @@ func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error 
 		return err
 	}
 	if f.Digest != p.Inventory.Digest {
-		return fmt.Errorf("the manifests below %s are not those that the run was planned for: plan it again", p.Fleet)
+		return fmt.Errorf("the manifests below %s are not those that the run was planned for: plan it again", p.Manifests)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	bound := bulkapply.BindPods(ctx, st)
-	err = p.play(ctx, st, func(ctx context.Context) error { return bulkapply.Create(ctx, st, f.Objects) })
+	err = p.runSteps(ctx, st, func(ctx context.Context) error { return bulkapply.Create(ctx, st, f.Objects) })
 	cancel()
 	return errors.Join(err, <-bound)
 }
 
-func (p *Params) play(ctx context.Context, st *driver.Stage, deploy func(context.Context) error) error {
-	if err := st.Step(ctx, stepDeploy, deploy); err != nil {
+func (p *Params) runSteps(ctx context.Context, st *driver.Driver, deploy func(context.Context) error) error {
+	if err := st.RunStep(ctx, stepDeploy, deploy); err != nil {
 		return err
 	}
-	if err := st.Step(ctx, stepCalm, func(ctx context.Context) error { return p.rest(ctx, st) }); err != nil {
+	if err := st.RunStep(ctx, stepSettle, func(ctx context.Context) error { return p.waitIdle(ctx, st) }); err != nil {
 		return err
 	}
-	for _, c := range p.changes() {
-		err := st.Step(ctx, c.step(stepStart), func(ctx context.Context) error { return st.Kubernetes.Replace(ctx, c.part, c.to) })
+	for _, c := range p.upgrades() {
+		err := st.RunStep(ctx, c.step(stepStart), func(ctx context.Context) error { return st.Kubernetes.Replace(ctx, c.component, c.to) })
 		if err != nil {
 			return err
 		}
-		err = st.Step(ctx, c.step(stepWatch), func(ctx context.Context) error {
-			if err := st.Quiet(ctx, p.Watch.Std()); err != nil { // until every component has been alive that long
+		err = st.RunStep(ctx, c.step(stepWatch), func(ctx context.Context) error {
+			if err := st.WaitQuietPeriod(ctx, p.Watch.Std()); err != nil { // until every component has been alive that long
 				return err
 			}
-			return p.rest(ctx, st)
+			return p.waitIdle(ctx, st)
 		})
 		if err != nil {
 			return err
@@ -92,27 +94,27 @@ func (p *Params) play(ctx context.Context, st *driver.Stage, deploy func(context
 }
 
 // waitIdle waits until no workload or pod has changed for SettleTime.
-func (p *Params) rest(ctx context.Context, st *driver.Stage) error {
+func (p *Params) waitIdle(ctx context.Context, st *driver.Driver) error {
 	begin := st.Clock.Now()
 	since, newest := begin, uint64(0)
-	limit := settleLimit + time.Duration(len(p.Inventory.Members))*settleForEach
+	limit := settleLimit + time.Duration(len(p.Inventory.Objects))*settleTimePerObject
 	if err := st.Recorder.Sync(ctx); err != nil {
 		return err
 	}
 	for st.Clock.Since(begin) < limit {
 		now := uint64(0)
-		for _, resource := range watched() {
+		for _, resource := range watchedResources() {
 			for _, o := range st.Recorder.Objects(resource, "") {
 				now = max(now, o.RV)
 			}
 		}
-		if now != newest || autoscalerDue(st) {
+		if now != newest || hasUnsyncedAutoscaler(st) {
 			newest, since = now, st.Clock.Now()
 		}
-		if st.Clock.Since(since) >= p.Calm.Std() {
+		if st.Clock.Since(since) >= p.SettleTime.Std() {
 			return nil
 		}
-		if err := st.Pass(ctx, look); err != nil {
+		if err := st.Sleep(ctx, pollInterval); err != nil {
 			return err
 		}
 	}
@@ -121,8 +123,8 @@ func (p *Params) rest(ctx context.Context, st *driver.Stage) error {
 
 // hasUnsyncedAutoscaler reports whether an HPA has not had its first sync. That sync occurs one
 // sync period after creation and may scale the target into the HPA's bounds.
-func autoscalerDue(st *driver.Stage) bool {
-	for _, o := range st.Recorder.Objects(looked["HorizontalPodAutoscaler"], "") {
+func hasUnsyncedAutoscaler(st *driver.Driver) bool {
+	for _, o := range st.Recorder.Objects(resourceByKind["HorizontalPodAutoscaler"], "") {
 		var v series.View
 		if json.Unmarshal(o.Body, &v) == nil && len(v.Status.Conditions) == 0 {
 			return true

@@ -11,70 +11,70 @@ import (
 )
 
 // adoptionWindow is the part of the action adopt that the claims cover.
-var adopted = series.Window{From: StepForeign, To: workload.StepQuiet}
+var adoptionWindow = series.Window{From: StepCreateForeignPod, To: workload.StepQuiet}
 
 // addAdoptionClaims claims that a ReplicaSet owns exactly the pods that its selector matches.
-func (k key) adoption(out *judge.Prediction) {
+func (k claimBuilder) addAdoptionClaims(out *judge.Prediction) {
 	n := k.p.Replicas
 	out.Chart = k.ownershipChart()
-	out.Claims = append(out.Claims, k.foreign(n)...)
-	out.Claims = append(out.Claims, k.stray(n)...)
-	out.Claims = append(out.Claims, k.released(n)...)
+	out.Claims = append(out.Claims, k.foreignPodClaims(n)...)
+	out.Claims = append(out.Claims, k.strayPodClaims(n)...)
+	out.Claims = append(out.Claims, k.releasedPodClaims(n)...)
 	out.Claims = append(out.Claims,
-		sequence("owned", "pods that the ReplicaSet controls: one too many after the adoption, one too few after the release, and as many as are wanted",
-			Owned, judge.Numbers(n, n+1, n, n-1, n), adopted, k.sources(adoption, release, manage)),
-		sequence("counted", "status.replicas of the ReplicaSet: what it controls when a pass begins",
-			workload.Sized(workload.V1), judge.Numbers(n, n+1, n, n-1, n), adopted, k.sources(counted)),
-		sequence("size", "spec.replicas of the ReplicaSet: the Deployment has no part in this",
-			workload.Wanted(workload.V1), judge.Numbers(n), adopted, k.Basis(deployment.RuleNewSize)),
+		sequenceClaim("owned", "pods that the ReplicaSet controls: one too many after the adoption, one too few after the release, and as many as are wanted",
+			OwnedPods, judge.Numbers(n, n+1, n, n-1, n), adoptionWindow, k.sources(adoption, release, manage)),
+		sequenceClaim("counted", "status.replicas of the ReplicaSet: what it controls when a pass begins",
+			workload.StatusReplicasOf(workload.V1), judge.Numbers(n, n+1, n, n-1, n), adoptionWindow, k.sources(counted)),
+		sequenceClaim("size", "spec.replicas of the ReplicaSet: the Deployment has no part in this",
+			workload.DesiredReplicasOf(workload.V1), judge.Numbers(n), adoptionWindow, k.SourceRefs(deployment.RuleNewSize)),
 	)
-	out.Claims = append(out.Claims, k.ended(n)...)
+	out.Claims = append(out.Claims, k.finalPodClaims(n)...)
 	out.Tables = append(out.Tables, ownershipTable(n))
 }
 
 // finalPodClaims claims that two pods without an owner remain next to the ReplicaSet's pods.
-func (k key) ended(n int) []judge.Claim {
+func (k claimBuilder) finalPodClaims(n int) []judge.Claim {
 	pods := map[string]bool{"final-ready": true, "final-existing": true}
-	out := slices.DeleteFunc(k.Ended(workload.V1, n, 1, adopted), func(c judge.Claim) bool { return pods[c.ID] })
+	out := slices.DeleteFunc(k.FinalStateClaims(workload.V1, n, 1, adoptionWindow), func(c judge.Claim) bool { return pods[c.ID] })
 	all, basis := series.Number(float64(n+2)), k.sources(ignore, release)
 	return append(out,
-		inWords(workload.In("pods"), final("final-ready", "pods that are ready at the end, foreign and released ones included", workload.Ready, all, adopted, basis)),
-		inWords(workload.In("pods"), final("final-existing", "pods that exist at the end, foreign, released and terminating ones included", workload.Existing, all, adopted, basis)),
+		withFormat(workload.FormatWithUnit("pods"), finalValueClaim("final-ready", "pods that are ready at the end, foreign and released ones included", workload.Ready, all, adoptionWindow, basis)),
+		withFormat(workload.FormatWithUnit("pods"), finalValueClaim("final-existing", "pods that exist at the end, foreign, released and terminating ones included", workload.Existing, all, adoptionWindow, basis)),
 	)
 }
 
 // foreignPodClaims claims that a pod with only the template's labels is ignored.
-func (k key) foreign(n int) []judge.Claim {
+func (k claimBuilder) foreignPodClaims(n int) []judge.Claim {
 	return []judge.Claim{
 		{
 			ID: "foreign-free", Sentence: "a pod without the label pod-template-hash gets no owner", Basis: k.sources(ignore),
-			Check: workload.Worded{Check: judge.Always{Cond: equals(OwnedOf(Foreign), 0), Window: adopted}, Words: workload.Stays("never owned", "%s owned")},
+			Check: workload.FormattedCheck{Check: judge.Always{Cond: equals(OwnedOf(RoleForeign), 0), Window: adoptionWindow}, Format: workload.FormatAlways("never owned", "%s owned")},
 		},
-		inWords(exists, sequence("foreign-stays", "and nobody deletes it", AliveOf(Foreign), judge.Numbers(0, 1), adopted, k.sources(ignore, manage))),
+		withFormat(formatExists, sequenceClaim("foreign-stays", "and nobody deletes it", NonTerminatingOf(RoleForeign), judge.Numbers(0, 1), adoptionWindow, k.sources(ignore, manage))),
 		{
 			ID: "foreign-uncounted", Sentence: "nor is it counted, ready as it is", Basis: k.sources(ignore, counted),
-			Check: workload.Worded{
-				Check: judge.Always{Cond: equals(workload.Sized(workload.V1), n), Window: series.Window{From: StepForeign, To: StepForeign}},
-				Words: workload.Stays(fmt.Sprintf("%d counted", n), "%s counted"),
+			Check: workload.FormattedCheck{
+				Check:  judge.Always{Cond: equals(workload.StatusReplicasOf(workload.V1), n), Window: series.Window{From: StepCreateForeignPod, To: StepCreateForeignPod}},
+				Format: workload.FormatAlways(fmt.Sprintf("%d counted", n), "%s counted"),
 			},
 		},
-		inWords(workload.In("pods"), final("foreign-ready", "by its labels alone there would be one ready pod more than are wanted", workload.Ready,
-			series.Number(float64(n+1)), series.Window{From: StepForeign, To: StepForeign}, k.sources(ignore))),
+		withFormat(workload.FormatWithUnit("pods"), finalValueClaim("foreign-ready", "by its labels alone there would be one ready pod more than are wanted", workload.Ready,
+			series.Number(float64(n+1)), series.Window{From: StepCreateForeignPod, To: StepCreateForeignPod}, k.sources(ignore))),
 	}
 }
 
 // strayPodClaims claims that a matching pod is adopted and then deleted as surplus.
-func (k key) stray(n int) []judge.Claim {
-	window := series.Window{From: StepStray, To: StepStray}
+func (k claimBuilder) strayPodClaims(n int) []judge.Claim {
+	window := series.Window{From: StepCreateStrayPod, To: StepCreateStrayPod}
 	return []judge.Claim{
-		inWords(hasOwner, sequence("stray-adopted", "a pod without an owner that the selector matches gets the ReplicaSet as its owner",
-			OwnedOf(Stray), judge.Numbers(0, 1, 0), window, k.sources(adoption))),
-		inWords(exists, sequence("stray-goes", "and is deleted as the one too many", AliveOf(Stray), judge.Numbers(0, 1, 0), adopted, k.sources(manage, victims))),
+		withFormat(formatOwned, sequenceClaim("stray-adopted", "a pod without an owner that the selector matches gets the ReplicaSet as its owner",
+			OwnedOf(RoleStray), judge.Numbers(0, 1, 0), window, k.sources(adoption))),
+		withFormat(formatExists, sequenceClaim("stray-goes", "and is deleted as the one too many", NonTerminatingOf(RoleStray), judge.Numbers(0, 1, 0), adoptionWindow, k.sources(manage, victims))),
 		{
 			ID: "own-stay", Sentence: "the ReplicaSet's own pods, which are ready, stay",
-			Basis: append(k.Basis(deployment.RulePodOrder), k.sources(victims)...),
-			Check: workload.Worded{
-				Check: judge.Always{Cond: equals(Own, n), Window: window}, Words: workload.Stays("untouched", fmt.Sprintf("%%s of %d left", n)),
+			Basis: append(k.SourceRefs(deployment.RulePodOrder), k.sources(victims)...),
+			Check: workload.FormattedCheck{
+				Check: judge.Always{Cond: equals(CreatedPods, n), Window: window}, Format: workload.FormatAlways("untouched", fmt.Sprintf("%%s of %d left", n)),
 			},
 		},
 	}
@@ -82,32 +82,32 @@ func (k key) stray(n int) []judge.Claim {
 
 // releasedPodClaims claims that a pod that stops matching is released and replaced, but not
 // deleted.
-func (k key) released(n int) []judge.Claim {
+func (k claimBuilder) releasedPodClaims(n int) []judge.Claim {
 	return []judge.Claim{
-		inWords(hasOwner, sequence("released", "a pod that loses the label app loses its owner", OwnedOf(Released), judge.Numbers(0, 1, 0), adopted, k.sources(release))),
-		inWords(exists, sequence("released-stays", "and lives on", AliveOf(Released), judge.Numbers(0, 1), adopted, k.sources(release, manage))),
-		sequence("replaced", "another is created in its place", Own, judge.Numbers(n, n-1, n),
-			series.Window{From: StepRelease, To: StepRelease}, k.sources(manage)),
+		withFormat(formatOwned, sequenceClaim("released", "a pod that loses the label app loses its owner", OwnedOf(RoleReleased), judge.Numbers(0, 1, 0), adoptionWindow, k.sources(release))),
+		withFormat(formatExists, sequenceClaim("released-stays", "and lives on", NonTerminatingOf(RoleReleased), judge.Numbers(0, 1), adoptionWindow, k.sources(release, manage))),
+		sequenceClaim("replaced", "another is created in its place", CreatedPods, judge.Numbers(n, n-1, n),
+			series.Window{From: StepReleasePod, To: StepReleasePod}, k.sources(manage)),
 	}
 }
 
 // Formatters for series that count a single pod. The count is 0 until the pod has its role label.
 var (
-	exists   = workload.Instead("none", "there")
-	hasOwner = workload.Instead("not owned", "owned")
+	formatExists = workload.FormatBool("none", "there")
+	formatOwned  = workload.FormatBool("not owned", "owned")
 )
 
 func equals(of string, n int) judge.Cond {
 	return judge.Cond{Series: of, Op: judge.Equal, Value: series.Number(float64(n))}
 }
 
-func (k key) ownershipChart() judge.Chart {
-	return judge.Chart{Window: adopted, Panels: []judge.Panel{
+func (k claimBuilder) ownershipChart() judge.Chart {
+	return judge.Chart{Window: adoptionWindow, Panels: []judge.Panel{
 		{Title: "pods", Unit: "pods", Lines: []judge.Line{
-			{Series: workload.LiveOf(workload.V1), Label: "by label"}, {Series: Owned, Label: "controlled"}, {Series: workload.Sized(workload.V1), Label: "counted"},
+			{Series: workload.NonTerminatingOf(workload.V1), Label: "by label"}, {Series: OwnedPods, Label: "controlled"}, {Series: workload.StatusReplicasOf(workload.V1), Label: "counted"},
 		}},
 		{Title: "pods of the script", Unit: "pods", Lines: []judge.Line{
-			{Series: AliveOf(Foreign), Label: Foreign}, {Series: AliveOf(Stray), Label: Stray}, {Series: AliveOf(Released), Label: Released},
+			{Series: NonTerminatingOf(RoleForeign), Label: RoleForeign}, {Series: NonTerminatingOf(RoleStray), Label: RoleStray}, {Series: NonTerminatingOf(RoleReleased), Label: RoleReleased},
 		}},
 	}}
 }

@@ -18,9 +18,9 @@ import (
 
 // Step names of the action adopt.
 const (
-	StepForeign = "create a pod with the template's labels"
-	StepStray   = "create a pod that the selector matches"
-	StepRelease = "take a label from a pod"
+	StepCreateForeignPod = "create a pod with the template's labels"
+	StepCreateStrayPod   = "create a pod that the selector matches"
+	StepReleasePod       = "take a label from a pod"
 )
 
 // RoleLabel marks the pods that the script creates or modifies. No selector uses it.
@@ -28,62 +28,62 @@ const RoleLabel = "reckon.dev/role"
 
 // Values of RoleLabel. RoleForeign and RoleStray are also the pods' names.
 const (
-	Foreign  = "foreign"  // has the template's labels, but no pod-template-hash
-	Stray    = "stray"    // matches the ReplicaSet's selector, but has no owner
-	Released = "released" // created by the ReplicaSet; the script changed its app label
+	RoleForeign  = "foreign"  // has the template's labels, but no pod-template-hash
+	RoleStray    = "stray"    // matches the ReplicaSet's selector, but has no owner
+	RoleReleased = "released" // created by the ReplicaSet; the script changed its app label
 )
 
-func (pl *play) adopt() []workload.Act {
-	return []workload.Act{
-		pl.Step(StepForeign, pl.foreign),
-		pl.Step(StepStray, pl.stray),
-		pl.Step(StepRelease, pl.release),
-		func(ctx context.Context) error { return pl.Finish(ctx, pl.p.Quiet.Std()) },
+func (run *scriptRun) adopt() []workload.Action {
+	return []workload.Action{
+		run.Step(StepCreateForeignPod, run.createForeignPod),
+		run.Step(StepCreateStrayPod, run.createStrayPod),
+		run.Step(StepReleasePod, run.releasePod),
+		func(ctx context.Context) error { return run.Finish(ctx, run.p.Quiet.Std()) },
 	}
 }
 
 // createForeignPod creates a pod that the selector does not match and waits until it is ready.
-func (pl *play) foreign(ctx context.Context) error {
-	if err := pl.create(ctx, Foreign, ""); err != nil {
+func (run *scriptRun) createForeignPod(ctx context.Context) error {
+	if err := run.create(ctx, RoleForeign, ""); err != nil {
 		return err
 	}
-	err := pl.Stage.Until(ctx, "the foreign pod ready", workload.Pods, pl.limit, func(v *series.View) bool {
-		return v.Metadata.Name == Foreign && v.Is("Ready", "True")
+	err := run.Driver.WaitFor(ctx, "the foreign pod ready", workload.Pods, run.limit, func(v *series.View) bool {
+		return v.Metadata.Name == RoleForeign && v.HasCondition("Ready", "True")
 	})
 	if err != nil {
 		return err
 	}
-	return pl.Still(ctx, pl.limit)
+	return run.WaitIdle(ctx, run.limit)
 }
 
 // createStrayPod creates a pod that the selector matches and waits until it is deleted. The pod
 // never becomes ready, so the controller always picks it as the surplus pod.
-func (pl *play) stray(ctx context.Context) error {
-	sets, err := pl.objects(workload.ReplicaSets, ofVersion(workload.V1))
+func (run *scriptRun) createStrayPod(ctx context.Context) error {
+	sets, err := run.objects(workload.ReplicaSets, ofVersion(workload.V1))
 	if err != nil {
 		return err
 	}
 	if len(sets) != 1 {
 		return fmt.Errorf("%d ReplicaSets of v1 after the set-up, expected one", len(sets))
 	}
-	pl.Stage.Readiness.Refuse(Stray, true)
-	if err := pl.create(ctx, Stray, sets[0].Metadata.Labels[appsv1.DefaultDeploymentUniqueLabelKey]); err != nil {
+	run.Driver.Readiness.SetUnready(RoleStray, true)
+	if err := run.create(ctx, RoleStray, sets[0].Metadata.Labels[appsv1.DefaultDeploymentUniqueLabelKey]); err != nil {
 		return err
 	}
 	// The create call may return before the watch has delivered the pod.
-	if err := pl.Stage.Recorder.Sync(ctx, workload.Pods); err != nil {
+	if err := run.Driver.Recorder.Sync(ctx, workload.Pods); err != nil {
 		return err
 	}
-	if err := pl.gone(ctx, workload.Pods, func(v *series.View) bool { return v.Metadata.Name == Stray }); err != nil {
+	if err := run.waitGone(ctx, workload.Pods, func(v *series.View) bool { return v.Metadata.Name == RoleStray }); err != nil {
 		return err
 	}
-	return pl.Still(ctx, pl.limit)
+	return run.WaitIdle(ctx, run.limit)
 }
 
 // releasePod changes the app label of one of the ReplicaSet's pods, as users do to debug a pod, and
 // waits for its replacement.
-func (pl *play) release(ctx context.Context) error {
-	known, err := pl.objects(workload.Pods, everything)
+func (run *scriptRun) releasePod(ctx context.Context) error {
+	known, err := run.objects(workload.Pods, everything)
 	if err != nil {
 		return err
 	}
@@ -91,30 +91,30 @@ func (pl *play) release(ctx context.Context) error {
 	mine := ""
 	for i := range known {
 		names[known[i].Metadata.Name] = true
-		if mine == "" && own(&known[i]) {
+		if mine == "" && isCreatedByReplicaSet(&known[i]) {
 			mine = known[i].Metadata.Name
 		}
 	}
 	if mine == "" {
 		return errors.New("the ReplicaSet has no pod")
 	}
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: pl.Stage.Namespace, Name: mine}}
-	body := fmt.Sprintf(`{"metadata":{"labels":{"app":"aside",%q:%q}}}`, RoleLabel, Released)
-	if err := pl.Stage.Client.Patch(ctx, pod, client.RawPatch(types.MergePatchType, []byte(body))); err != nil {
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: run.Driver.Namespace, Name: mine}}
+	body := fmt.Sprintf(`{"metadata":{"labels":{"app":"aside",%q:%q}}}`, RoleLabel, RoleReleased)
+	if err := run.Driver.Client.Patch(ctx, pod, client.RawPatch(types.MergePatchType, []byte(body))); err != nil {
 		return fmt.Errorf("taking the label: %w", err)
 	}
-	err = pl.Stage.Until(ctx, "another pod ready", workload.Pods, pl.limit, func(v *series.View) bool {
-		return !names[v.Metadata.Name] && v.Is("Ready", "True")
+	err = run.Driver.WaitFor(ctx, "another pod ready", workload.Pods, run.limit, func(v *series.View) bool {
+		return !names[v.Metadata.Name] && v.HasCondition("Ready", "True")
 	})
 	if err != nil {
 		return err
 	}
-	return pl.Still(ctx, pl.limit)
+	return run.WaitIdle(ctx, run.limit)
 }
 
 // create creates a pod from the Deployment's template, without an owner.
-func (pl *play) create(ctx context.Context, role, hash string) error {
-	d, err := pl.p.Deployment.Deployment(pl.Stage.Namespace, workload.V1)
+func (run *scriptRun) create(ctx context.Context, role, hash string) error {
+	d, err := run.p.DeploymentParams.BuildDeployment(run.Driver.Namespace, workload.V1)
 	if err != nil {
 		return err
 	}
@@ -125,11 +125,11 @@ func (pl *play) create(ctx context.Context, role, hash string) error {
 	}
 	pod := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: pl.Stage.Namespace, Name: role, Labels: labels, Annotations: d.Spec.Template.Annotations,
+			Namespace: run.Driver.Namespace, Name: role, Labels: labels, Annotations: d.Spec.Template.Annotations,
 		},
 		Spec: d.Spec.Template.Spec,
 	}
-	if err := pl.Stage.Client.Create(ctx, pod); err != nil {
+	if err := run.Driver.Client.Create(ctx, pod); err != nil {
 		return fmt.Errorf("creating the %s pod: %w", role, err)
 	}
 	return nil

@@ -15,82 +15,82 @@ import (
 
 // Time windows of the action delete: after the deletion, and after the Deployment is created again.
 var (
-	deleted = series.Window{From: StepDelete, To: workload.StepQuiet}
-	renewed = series.Window{From: workload.StepAsk, To: workload.StepAsk}
+	deletionWindow   = series.Window{From: StepDelete, To: workload.StepQuiet}
+	recreationWindow = series.Window{From: workload.StepLivenessCheck, To: workload.StepLivenessCheck}
 )
 
 // addDeletionClaims claims the order in which the Deployment's dependents are deleted, and what
 // remains.
-func (k key) deletion(out *judge.Prediction) {
+func (k claimBuilder) addDeletionClaims(out *judge.Prediction) {
 	n := k.p.Replicas
-	out.Claims = append(out.Claims, k.lives()...)
-	out.Claims = append(out.Claims, k.order(),
-		greatest("no-new-pod", "no pod is created while the owners go", workload.Existing, n, "pods", deleted, k.sources(unmanaged, statusOnly)))
-	out.Claims = append(out.Claims, k.left(n)...)
-	out.Claims = append(out.Claims, k.renewal(n)...)
-	out.Claims = append(out.Claims, k.Moves(series.Window{From: workload.StepUpdate, To: workload.StepQuiet}, 1))
+	out.Claims = append(out.Claims, k.lifecycleClaims()...)
+	out.Claims = append(out.Claims, k.deletionOrderClaim(),
+		maxValueClaim("no-new-pod", "no pod is created while the owners go", workload.Existing, n, "pods", deletionWindow, k.sources(unmanaged, statusOnly)))
+	out.Claims = append(out.Claims, k.leftoverClaims(n)...)
+	out.Claims = append(out.Claims, k.recreationClaims(n)...)
+	out.Claims = append(out.Claims, k.ScalingStepsClaim(series.Window{From: workload.StepUpdate, To: workload.StepQuiet}, 1))
 	out.Chart.Panels = append(out.Chart.Panels, judge.Panel{Title: "objects", Lines: []judge.Line{
-		{Series: Exists, Label: "Deployment"}, {Series: Kept, Label: "ReplicaSets"}, {Series: Free, Label: "without an owner"},
+		{Series: DeploymentExists, Label: "Deployment"}, {Series: ReplicaSetCount, Label: "ReplicaSets"}, {Series: OrphanedReplicaSets, Label: "without an owner"},
 	}})
-	out.Tables = append(out.Tables, k.lifeTable())
+	out.Tables = append(out.Tables, k.lifecycleTable())
 }
 
 // states returns the states that an object goes through under the propagation policy.
 func (p *Params) states(object string) []string {
 	switch {
-	case object == Life && p.Propagation == Background:
+	case object == DeploymentState && p.Propagation == PropagationBackground:
 		return []string{there, gone}
-	case object == Life && p.Propagation == Foreground:
+	case object == DeploymentState && p.Propagation == PropagationForeground:
 		return []string{there, withFinalizers(there, metav1.FinalizerDeleteDependents), gone}
-	case object == Life:
+	case object == DeploymentState:
 		return []string{there, withFinalizers(there, metav1.FinalizerOrphanDependents), gone}
-	case p.Propagation == Orphan:
+	case p.Propagation == PropagationOrphan:
 		return []string{controlled, ownerless}
-	case p.Propagation == Foreground && object == LifeOf(workload.V2): // the ReplicaSet that has pods
+	case p.Propagation == PropagationForeground && object == ReplicaSetStateOf(workload.V2): // the ReplicaSet that has pods
 		return []string{controlled, withFinalizers(controlled, metav1.FinalizerDeleteDependents), gone}
 	}
 	return []string{controlled, gone}
 }
 
 // lifecycleClaims claims each object's sequence of states, including its finalizers.
-func (k key) lives() []judge.Claim {
+func (k claimBuilder) lifecycleClaims() []judge.Claim {
 	basis := map[string][]string{
-		Background: k.sources(finalizers, dependents, collected),
-		Foreground: k.sources(finalizers, waiting, collected, blocking, unfinished),
-		Orphan:     k.sources(finalizers, orphaning, orphaned, unfinished, statusOnly),
+		PropagationBackground: k.sources(finalizers, dependents, collected),
+		PropagationForeground: k.sources(finalizers, waiting, collected, blocking, unfinished),
+		PropagationOrphan:     k.sources(finalizers, orphaning, orphaned, unfinished, statusOnly),
 	}[k.p.Propagation]
-	out := []judge.Claim{sequence("deployment", "the Deployment goes through exactly these states", Life, texts(k.p.states(Life)...), deleted, basis)}
+	out := []judge.Claim{sequenceClaim("deployment", "the Deployment goes through exactly these states", DeploymentState, texts(k.p.states(DeploymentState)...), deletionWindow, basis)}
 	for _, v := range k.Versions {
-		out = append(out, sequence("replicaset-"+v, "the ReplicaSet of "+v+" goes through exactly these states",
-			LifeOf(v), texts(k.p.states(LifeOf(v))...), deleted, basis))
+		out = append(out, sequenceClaim("replicaset-"+v, "the ReplicaSet of "+v+" goes through exactly these states",
+			ReplicaSetStateOf(v), texts(k.p.states(ReplicaSetStateOf(v))...), deletionWindow, basis))
 	}
 	return out
 }
 
 // deletionOrderClaim claims the order in which owners and dependents disappear.
-func (k key) order() judge.Claim {
+func (k claimBuilder) deletionOrderClaim() judge.Claim {
 	rules := map[string]struct {
 		sentence, order string
-		walk            func(*family) error
+		walk            func(*ownershipCounts) error
 		basis           []string
 	}{
-		Background: {"owners go before what they own: no ReplicaSet before the Deployment, no pod before its ReplicaSet",
-			"Deployment → ReplicaSets → pods", ownersFirst, k.sources(dependents, collected)},
-		Foreground: {"owners go after what they own: no ReplicaSet before its last pod, the Deployment last",
-			"pods → their ReplicaSet → Deployment", ownersLast, k.sources(waiting, blocking)},
-		Orphan: {"no ReplicaSet and no pod goes, and the Deployment only after its ReplicaSets have no owner",
-			"ReplicaSets set free → Deployment", noneGoes, k.sources(orphaning, orphaned)},
+		PropagationBackground: {"owners go before what they own: no ReplicaSet before the Deployment, no pod before its ReplicaSet",
+			"Deployment → ReplicaSets → pods", checkOwnersFirst, k.sources(dependents, collected)},
+		PropagationForeground: {"owners go after what they own: no ReplicaSet before its last pod, the Deployment last",
+			"pods → their ReplicaSet → Deployment", checkOwnersLast, k.sources(waiting, blocking)},
+		PropagationOrphan: {"no ReplicaSet and no pod goes, and the Deployment only after its ReplicaSets have no owner",
+			"ReplicaSets set free → Deployment", checkOrphaned, k.sources(orphaning, orphaned)},
 	}
 	rule := rules[k.p.Propagation]
-	of := []string{Exists, Kept, Free, workload.Sets(workload.V2), workload.LiveOf(workload.V2), workload.Existing}
+	of := []string{DeploymentExists, ReplicaSetCount, OrphanedReplicaSets, workload.ReplicaSetCountOf(workload.V2), workload.NonTerminatingOf(workload.V2), workload.Existing}
 	return judge.Claim{
 		ID: "order", Sentence: rule.sentence, Basis: rule.basis,
-		Check: judge.Path{
-			Of: of, Rule: rule.order, Least: 1, Window: deleted, Saw: went,
-			Begin: func() judge.Walk {
-				var first *family
+		Check: judge.StatePath{
+			Of: of, Rule: rule.order, MinTransitions: 1, Window: deletionWindow, Describe: formatDeletionOrder,
+			NewValidator: func() judge.StateValidator {
+				var first *ownershipCounts
 				return func(state []series.Value) error {
-					now := newFamily(state)
+					now := newOwnershipCounts(state)
 					if first == nil {
 						first = now
 					}
@@ -103,20 +103,20 @@ func (k key) order() judge.Claim {
 }
 
 // ownershipCounts counts the Deployment, its ReplicaSets and their pods at one moment.
-type family struct {
+type ownershipCounts struct {
 	deployments, sets, free int
 	parents                 int // ReplicaSets of v2, which has the pods
 	live, existing          int // its non-terminating pods, and all pods
-	first                   *family
+	first                   *ownershipCounts
 }
 
-func newFamily(state []series.Value) *family {
+func newOwnershipCounts(state []series.Value) *ownershipCounts {
 	n := func(i int) int { return int(state[i].Num) }
-	return &family{deployments: n(0), sets: n(1), free: n(2), parents: n(3), live: n(4), existing: n(5)}
+	return &ownershipCounts{deployments: n(0), sets: n(1), free: n(2), parents: n(3), live: n(4), existing: n(5)}
 }
 
 // formatDeletionOrder lists the objects that were deleted or orphaned, in order.
-func went(states [][]series.Value) string {
+func formatDeletionOrder(states [][]series.Value) string {
 	var what []string
 	var many []int
 	add := func(name string, n int) {
@@ -128,9 +128,9 @@ func went(states [][]series.Value) string {
 			what, many = append(what, name), append(many, n)
 		}
 	}
-	was := newFamily(states[0])
+	was := newOwnershipCounts(states[0])
 	for _, s := range states[1:] {
-		now := newFamily(s)
+		now := newOwnershipCounts(s)
 		add("pods", was.existing-now.existing)
 		add("ReplicaSets", was.sets-now.sets)
 		if now.sets == was.sets {
@@ -140,12 +140,12 @@ func went(states [][]series.Value) string {
 		was = now
 	}
 	for i, n := range many {
-		what[i] = workload.In(what[i])(fmt.Sprint(n))
+		what[i] = workload.FormatWithUnit(what[i])(fmt.Sprint(n))
 	}
 	return strings.Join(what, " → ")
 }
 
-func ownersFirst(f *family) error {
+func checkOwnersFirst(f *ownershipCounts) error {
 	switch {
 	case f.deployments > 0 && f.sets < f.first.sets:
 		return errors.New("a ReplicaSet went while the Deployment was there")
@@ -155,7 +155,7 @@ func ownersFirst(f *family) error {
 	return nil
 }
 
-func ownersLast(f *family) error {
+func checkOwnersLast(f *ownershipCounts) error {
 	switch {
 	case f.parents == 0 && f.existing > 0:
 		return fmt.Errorf("the ReplicaSet went before %d of its pods", f.existing)
@@ -165,7 +165,7 @@ func ownersLast(f *family) error {
 	return nil
 }
 
-func noneGoes(f *family) error {
+func checkOrphaned(f *ownershipCounts) error {
 	switch {
 	case f.sets < f.first.sets:
 		return errors.New("a ReplicaSet went")
@@ -178,50 +178,50 @@ func noneGoes(f *family) error {
 }
 
 // leftoverClaims claims which objects remain after the deletion.
-func (k key) left(n int) []judge.Claim {
+func (k claimBuilder) leftoverClaims(n int) []judge.Claim {
 	sets, basis := len(k.Versions), k.sources(orphaning)
-	if k.p.Propagation != Orphan {
+	if k.p.Propagation != PropagationOrphan {
 		sets, n, basis = 0, 0, k.sources(collected)
 	}
 	left := func(id, units, sentence, of string, n int, basis []string) judge.Claim {
-		return inWords(workload.In(units), final(id, sentence, of, series.Number(float64(n)), deleted, basis))
+		return withFormat(workload.FormatWithUnit(units), finalValueClaim(id, sentence, of, series.Number(float64(n)), deletionWindow, basis))
 	}
 	return []judge.Claim{
-		left("left-deployments", "Deployments", "Deployments that are left", Exists, 0, k.sources(finalizers)),
-		left("left-replicasets", "ReplicaSets", "ReplicaSets that are left", Kept, sets, basis),
+		left("left-deployments", "Deployments", "Deployments that are left", DeploymentExists, 0, k.sources(finalizers)),
+		left("left-replicasets", "ReplicaSets", "ReplicaSets that are left", ReplicaSetCount, sets, basis),
 		left("left-pods", "pods", "pods that are left", workload.Existing, n, basis),
-		left("left-owned", "pods", "pods that are left and that a ReplicaSet still controls", Owned, n, basis),
+		left("left-owned", "pods", "pods that are left and that a ReplicaSet still controls", OwnedPods, n, basis),
 	}
 }
 
 // recreationClaims claims that a recreated Deployment adopts orphaned ReplicaSets with their pods
 // and revisions, or starts at revision 1 if none are left.
-func (k key) renewal(n int) []judge.Claim {
-	if k.p.Propagation != Orphan {
+func (k claimBuilder) recreationClaims(n int) []judge.Claim {
+	if k.p.Propagation != PropagationOrphan {
 		return []judge.Claim{
-			final("new-revision", "created again, the Deployment begins with revision 1: its history went with its ReplicaSets",
-				workload.RevisionOf(workload.V2), series.Number(1), renewed, k.Basis(deployment.RuleRevision)),
-			inWords(workload.In("pods"), final("new-pods", "pods of the Deployment that was created again", Own, series.Number(float64(n)), renewed, k.sources(manage))),
+			finalValueClaim("new-revision", "created again, the Deployment begins with revision 1: its history went with its ReplicaSets",
+				workload.RevisionOf(workload.V2), series.Number(1), recreationWindow, k.SourceRefs(deployment.RuleRevision)),
+			withFormat(workload.FormatWithUnit("pods"), finalValueClaim("new-pods", "pods of the Deployment that was created again", CreatedPods, series.Number(float64(n)), recreationWindow, k.sources(manage))),
 		}
 	}
 	var out []judge.Claim
 	for i, v := range k.Versions {
 		out = append(out,
-			final("taken-back-"+v, "created again, the Deployment takes the ReplicaSet of "+v+" back", LifeOf(v), series.Text(controlled), renewed, k.sources(adoption)),
-			final("old-revision-"+v, "with the revision that it had", workload.RevisionOf(v), series.Number(float64(i+1)), renewed, k.Basis(deployment.RuleRevision)),
+			finalValueClaim("taken-back-"+v, "created again, the Deployment takes the ReplicaSet of "+v+" back", ReplicaSetStateOf(v), series.Text(controlled), recreationWindow, k.sources(adoption)),
+			finalValueClaim("old-revision-"+v, "with the revision that it had", workload.RevisionOf(v), series.Number(float64(i+1)), recreationWindow, k.SourceRefs(deployment.RuleRevision)),
 		)
 	}
-	return append(out, sequence("old-pods", "and no pod is created or deleted for that", workload.Existing, judge.Numbers(n), renewed,
-		append(k.sources(manage), k.Basis(deployment.RuleTemplate)...)))
+	return append(out, sequenceClaim("old-pods", "and no pod is created or deleted for that", workload.Existing, judge.Numbers(n), recreationWindow,
+		append(k.sources(manage), k.SourceRefs(deployment.RuleTemplate)...)))
 }
 
-func (k key) lifeTable() judge.Table {
+func (k claimBuilder) lifecycleTable() judge.Table {
 	t := judge.Table{Title: "states after the deletion, propagation " + k.p.Propagation, Head: []string{"object", "states"}}
-	rows := map[string]string{Life: "Deployment"}
+	rows := map[string]string{DeploymentState: "Deployment"}
 	for _, v := range k.Versions {
-		rows[LifeOf(v)] = "ReplicaSet of " + v
+		rows[ReplicaSetStateOf(v)] = "ReplicaSet of " + v
 	}
-	for _, of := range []string{Life, LifeOf(workload.V1), LifeOf(workload.V2)} {
+	for _, of := range []string{DeploymentState, ReplicaSetStateOf(workload.V1), ReplicaSetStateOf(workload.V2)} {
 		text := ""
 		for i, s := range k.p.states(of) {
 			if i > 0 {

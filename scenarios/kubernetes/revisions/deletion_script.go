@@ -17,43 +17,43 @@ const StepDelete = "delete the Deployment"
 
 // policies maps the values of the "propagation" parameter to the API's policies.
 var policies = map[string]metav1.DeletionPropagation{
-	Background: metav1.DeletePropagationBackground,
-	Foreground: metav1.DeletePropagationForeground,
-	Orphan:     metav1.DeletePropagationOrphan,
+	PropagationBackground: metav1.DeletePropagationBackground,
+	PropagationForeground: metav1.DeletePropagationForeground,
+	PropagationOrphan:     metav1.DeletePropagationOrphan,
 }
 
-func (pl *play) delete() []workload.Act {
-	return []workload.Act{
-		pl.Step(workload.StepUpdate, func(ctx context.Context) error { return pl.update(ctx, workload.V2, nil) }),
-		pl.Step(StepDelete, pl.remove),
-		pl.Step(workload.StepQuiet, func(ctx context.Context) error { return pl.Stage.Quiet(ctx, pl.p.Quiet.Std()) }),
-		pl.Step(workload.StepAsk, pl.again),
+func (run *scriptRun) delete() []workload.Action {
+	return []workload.Action{
+		run.Step(workload.StepUpdate, func(ctx context.Context) error { return run.update(ctx, workload.V2, nil) }),
+		run.Step(StepDelete, run.remove),
+		run.Step(workload.StepQuiet, func(ctx context.Context) error { return run.Driver.WaitQuietPeriod(ctx, run.p.Quiet.Std()) }),
+		run.Step(workload.StepLivenessCheck, run.recreateDeployment),
 	}
 }
 
 // remove deletes the Deployment and waits until the deletion has cascaded.
-func (pl *play) remove(ctx context.Context) error {
-	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: pl.Stage.Namespace, Name: workload.Name}}
-	if err := pl.Stage.Client.Delete(ctx, d, client.PropagationPolicy(policies[pl.p.Propagation])); err != nil {
+func (run *scriptRun) remove(ctx context.Context) error {
+	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: run.Driver.Namespace, Name: workload.ObjectName}}
+	if err := run.Driver.Client.Delete(ctx, d, client.PropagationPolicy(policies[run.p.Propagation])); err != nil {
 		return fmt.Errorf("deleting the Deployment: %w", err)
 	}
 	goes := []string{workload.Deployments, workload.ReplicaSets, workload.Pods}
-	if pl.p.Propagation == Orphan {
+	if run.p.Propagation == PropagationOrphan {
 		goes = goes[:1]
 	}
 	for _, resource := range goes {
-		if err := pl.gone(ctx, resource, everything); err != nil {
+		if err := run.waitGone(ctx, resource, everything); err != nil {
 			return err
 		}
 	}
-	return pl.rest(ctx)
+	return run.waitIdle(ctx)
 }
 
 // waitIdle waits until nothing has changed for half a second. It does not check observedGeneration,
 // because the Deployment may be gone.
-func (pl *play) rest(ctx context.Context) error {
+func (run *scriptRun) waitIdle(ctx context.Context) error {
 	for _, resource := range []string{workload.Deployments, workload.ReplicaSets, workload.Pods} {
-		if err := pl.Stage.Still(ctx, resource, 500*time.Millisecond, pl.limit); err != nil {
+		if err := run.Driver.WaitUnchanged(ctx, resource, 500*time.Millisecond, run.limit); err != nil {
 			return err
 		}
 	}
@@ -62,16 +62,16 @@ func (pl *play) rest(ctx context.Context) error {
 
 // recreateDeployment creates the Deployment again. If the controller reacts, it was alive during
 // the preceding quiet period.
-func (pl *play) again(ctx context.Context) error {
-	d, err := pl.p.Deployment.Deployment(pl.Stage.Namespace, workload.V2)
+func (run *scriptRun) recreateDeployment(ctx context.Context) error {
+	d, err := run.p.DeploymentParams.BuildDeployment(run.Driver.Namespace, workload.V2)
 	if err != nil {
 		return err
 	}
-	d.Labels = map[string]string{workload.AskedLabel: "yes"}
-	if err := pl.Stage.Client.Create(ctx, d); err != nil {
+	d.Labels = map[string]string{workload.LivenessCheckLabel: "yes"}
+	if err := run.Driver.Client.Create(ctx, d); err != nil {
 		return fmt.Errorf("creating the Deployment again: %w", err)
 	}
 	// A new Deployment starts at generation 1, so the old script's last generation does not apply.
-	fresh := workload.Script{Deployment: pl.p.Deployment, Stage: pl.Stage}
-	return fresh.Settle(ctx, workload.V2, pl.limit)
+	fresh := workload.DeploymentScript{Deployment: run.p.DeploymentParams, Driver: run.Driver}
+	return fresh.WaitSettled(ctx, workload.V2, run.limit)
 }

@@ -11,9 +11,9 @@ import (
 
 // history is the model's result for three rollouts and an undo.
 type history struct {
-	rows   []row
-	answer string // the message that kubectl prints
-	end    *deployment.History
+	rows          []row
+	kubectlOutput string // the message that kubectl prints
+	end           *deployment.History
 }
 
 // row is the list of revisions after one event.
@@ -25,22 +25,22 @@ type row struct {
 
 // history simulates the script. Each rollout finishes before the next action.
 func (p *Params) history() history {
-	h := history{end: deployment.NewHistory(workload.Name, p.RevisionHistoryLimit)}
+	h := history{end: deployment.NewHistory(workload.ObjectName, p.RevisionHistoryLimit)}
 	for _, v := range p.versions() {
 		h.end.Update(v)
 		h.rollout("apply " + v)
 	}
 	to := 0
-	if p.Act == UndoTo {
+	if p.Action == ActionUndoTo {
 		to = p.ToRevision
 	}
 	err := h.end.UndoTo(to)
 	if err != nil {
-		h.answer = err.Error()
+		h.kubectlOutput = err.Error()
 		h.note("undo refused", nil)
 		return h
 	}
-	h.answer = rolledOut
+	h.kubectlOutput = rolledBackMessage
 	h.rollout("undo")
 	return h
 }
@@ -86,7 +86,7 @@ func (h history) numbers(version string) []int {
 }
 
 // deploymentRevisions returns the Deployment's successive revision numbers.
-func (h history) newest() []int {
+func (h history) deploymentRevisions() []int {
 	var out []int
 	for _, r := range h.rows {
 		out = append(out, r.revisions[len(r.revisions)-1].Number)
@@ -95,12 +95,12 @@ func (h history) newest() []int {
 }
 
 // maxReplicaSets returns the maximum number of ReplicaSets that exist at once.
-func (h history) most() int {
-	most := 0
+func (h history) maxReplicaSets() int {
+	maximum := 0
 	for _, r := range h.rows {
-		most = max(most, len(r.revisions))
+		maximum = max(maximum, len(r.revisions))
 	}
-	return most
+	return maximum
 }
 
 func (r row) number(version string) int {

@@ -13,23 +13,23 @@ import (
 
 // Values of the "act" parameter, which selects the operation to test.
 const (
-	Undo   = "undo"
-	UndoTo = "undo-to"
-	Adopt  = "adopt"
-	Delete = "delete"
+	ActionUndo   = "undo"
+	ActionUndoTo = "undo-to"
+	ActionAdopt  = "adopt"
+	ActionDelete = "delete"
 )
 
 // Values of the "propagation" parameter, which selects the deletion propagation policy.
 const (
-	Background = "background"
-	Foreground = "foreground"
-	Orphan     = "orphan"
+	PropagationBackground = "background"
+	PropagationForeground = "foreground"
+	PropagationOrphan     = "orphan"
 )
 
 // Params holds the parameters of the revisions scenario.
 type Params struct {
-	workload.Deployment
-	Act         string            `json:"act" enum:"undo,undo-to,adopt,delete" doc:"undo or undo-to after three templates; pods that match a ReplicaSet or do not; the deletion of the Deployment"`
+	workload.DeploymentParams
+	Action      string            `json:"act" enum:"undo,undo-to,adopt,delete" doc:"undo or undo-to after three templates; pods that match a ReplicaSet or do not; the deletion of the Deployment"`
 	ToRevision  int               `json:"toRevision" min:"1" max:"1000" doc:"undo-to: the revision to go back to, which may be gone"`
 	Propagation string            `json:"propagation" enum:"background,foreground,orphan" doc:"delete: what becomes of what the Deployment owns"`
 	Quiet       scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
@@ -57,44 +57,46 @@ func (Scenario) Components(cluster.Capabilities) []string { return nil }
 
 func (Scenario) Defaults() any {
 	return &Params{
-		Deployment: workload.DefaultDeployment(2),
-		Act:        Undo, ToRevision: 1, Propagation: Background, Quiet: workload.Quiet,
+		DeploymentParams: workload.DefaultDeployment(2),
+		Action:           ActionUndo, ToRevision: 1, Propagation: PropagationBackground, Quiet: workload.DefaultQuietPeriod,
 	}
 }
 
 func (Scenario) Check(params any, _ map[string]string) error {
 	p := params.(*Params)
-	if err := p.Deployment.Check(); err != nil {
+	if err := p.DeploymentParams.Check(); err != nil {
 		return err
 	}
-	if p.Act == Delete && p.RevisionHistoryLimit == 0 {
-		return scenario.Refuse("revisionHistoryLimit", "0 leaves no old ReplicaSet whose end could be looked at, expected at least 1")
+	if p.Action == ActionDelete && p.RevisionHistoryLimit == 0 {
+		return scenario.NewFieldError("revisionHistoryLimit", "0 leaves no old ReplicaSet whose end could be looked at, expected at least 1")
 	}
 	if p.Replicas == 0 && !p.undoes() {
-		return scenario.Refuse("replicas", "%s is about pods, expected at least 1", p.Act)
+		return scenario.NewFieldError("replicas", "%s is about pods, expected at least 1", p.Action)
 	}
 	return nil
 }
 
 // Exclusive reports whether the Deployment is large enough to need a dedicated cluster.
-func (Scenario) Exclusive(params any) bool { return workload.Crowd(params.(*Params).Replicas) }
+func (Scenario) Exclusive(params any) bool {
+	return workload.NeedsDedicatedCluster(params.(*Params).Replicas)
+}
 
-func (Scenario) Expected(params any) time.Duration {
+func (Scenario) ExpectedDuration(params any) time.Duration {
 	p := params.(*Params)
-	rollouts := map[string]int{Undo: 4, UndoTo: 4, Adopt: 2, Delete: 3}[p.Act]
+	rollouts := map[string]int{ActionUndo: 4, ActionUndoTo: 4, ActionAdopt: 2, ActionDelete: 3}[p.Action]
 	each := 2*time.Second + p.Linger.Std() + time.Duration(p.MinReadySeconds*max(1, p.Replicas))*time.Second +
 		time.Duration(p.Replicas)*200*time.Millisecond
 	return 4*time.Second + time.Duration(rollouts)*each + p.Quiet.Std()
 }
 
-func (p *Params) undoes() bool { return p.Act == Undo || p.Act == UndoTo }
+func (p *Params) undoes() bool { return p.Action == ActionUndo || p.Action == ActionUndoTo }
 
 // versions returns the pod template versions that the script applies, in order.
 func (p *Params) versions() []string {
 	return map[string][]string{
-		Undo:   {workload.V1, workload.V2, workload.V3},
-		UndoTo: {workload.V1, workload.V2, workload.V3},
-		Adopt:  {workload.V1},
-		Delete: {workload.V1, workload.V2},
-	}[p.Act]
+		ActionUndo:   {workload.V1, workload.V2, workload.V3},
+		ActionUndoTo: {workload.V1, workload.V2, workload.V3},
+		ActionAdopt:  {workload.V1},
+		ActionDelete: {workload.V1, workload.V2},
+	}[p.Action]
 }

@@ -15,91 +15,91 @@ import (
 
 // Step names of the actions undo and undo-to.
 const (
-	StepThird = "update to v3"
-	StepUndo  = "undo"
+	StepUpdateToV3 = "update to v3"
+	StepUndo       = "undo"
 )
 
 // kubectl is the component name under which the output of the undo is recorded.
 const kubectl = "kubectl"
 
 // scriptRun holds the state of one run of the script.
-type play struct {
-	workload.Script
+type scriptRun struct {
+	workload.DeploymentScript
 	p     *Params
 	limit time.Duration
 }
 
 // Script deploys v1 and runs the selected action.
-func (s Scenario) Script(ctx context.Context, params any, st *driver.Stage) error {
+func (s Scenario) Script(ctx context.Context, params any, st *driver.Driver) error {
 	p := params.(*Params)
-	pl := &play{workload.Script{Deployment: p.Deployment, Stage: st}, p, 2*s.Expected(params) + workload.ControlLimit}
-	acts := []workload.Act{func(ctx context.Context) error { return pl.Deploy(ctx, workload.V1) }}
-	switch p.Act {
-	case Adopt:
-		acts = append(acts, pl.adopt()...)
-	case Delete:
-		acts = append(acts, pl.delete()...)
+	run := &scriptRun{workload.DeploymentScript{Deployment: p.DeploymentParams, Driver: st}, p, 2*s.ExpectedDuration(params) + workload.ControllerTimeout}
+	actions := []workload.Action{func(ctx context.Context) error { return run.Deploy(ctx, workload.V1) }}
+	switch p.Action {
+	case ActionAdopt:
+		actions = append(actions, run.adopt()...)
+	case ActionDelete:
+		actions = append(actions, run.delete()...)
 	default:
-		acts = append(acts, pl.undo()...)
+		actions = append(actions, run.undo()...)
 	}
-	return workload.InOrder(ctx, acts...)
+	return workload.RunInOrder(ctx, actions...)
 }
 
-func (pl *play) undo() []workload.Act {
-	h := pl.p.history()
-	return []workload.Act{
-		pl.Step(workload.StepUpdate, func(ctx context.Context) error { return pl.update(ctx, workload.V2, h.removed(1)) }),
-		pl.Step(StepThird, func(ctx context.Context) error { return pl.update(ctx, workload.V3, h.removed(2)) }),
-		pl.Step(StepUndo, pl.ask),
-		pl.Step(workload.StepSettle, func(ctx context.Context) error { return pl.settle(ctx, h.current().Template, h.removed(3)) }),
-		func(ctx context.Context) error { return pl.Finish(ctx, pl.p.Quiet.Std()) },
+func (run *scriptRun) undo() []workload.Action {
+	h := run.p.history()
+	return []workload.Action{
+		run.Step(workload.StepUpdate, func(ctx context.Context) error { return run.update(ctx, workload.V2, h.removed(1)) }),
+		run.Step(StepUpdateToV3, func(ctx context.Context) error { return run.update(ctx, workload.V3, h.removed(2)) }),
+		run.Step(StepUndo, run.runUndo),
+		run.Step(workload.StepSettle, func(ctx context.Context) error { return run.settle(ctx, h.current().Template, h.removed(3)) }),
+		func(ctx context.Context) error { return run.Finish(ctx, run.p.Quiet.Std()) },
 	}
 }
 
 // update applies a template version and waits for its rollout to finish. Rollouts must not overlap:
 // the controller orders old ReplicaSets by creation time in whole seconds and then by name, which
 // is unpredictable (pkg/controller/controller_utils.go:1232, v1.37.2).
-func (pl *play) update(ctx context.Context, version string, removed []string) error {
-	pl.Stage.Readiness.Open(version)
-	if err := pl.Apply(ctx, version); err != nil {
+func (run *scriptRun) update(ctx context.Context, version string, removed []string) error {
+	run.Driver.Readiness.ReadyImmediately(version)
+	if err := run.Apply(ctx, version); err != nil {
 		return err
 	}
-	return pl.settle(ctx, version, removed)
+	return run.settle(ctx, version, removed)
 }
 
 // settle waits until the rollout is complete, the pods of other versions are gone, and the
 // ReplicaSets beyond revisionHistoryLimit are deleted.
-func (pl *play) settle(ctx context.Context, version string, removed []string) error {
-	if err := pl.Complete(ctx, version, pl.limit); err != nil {
+func (run *scriptRun) settle(ctx context.Context, version string, removed []string) error {
+	if err := run.WaitComplete(ctx, version, run.limit); err != nil {
 		return err
 	}
 	others := func(v *series.View) bool { return v.Metadata.Labels[driver.VersionLabel] != version }
-	if err := pl.gone(ctx, workload.Pods, others); err != nil {
+	if err := run.waitGone(ctx, workload.Pods, others); err != nil {
 		return err
 	}
 	for _, r := range removed {
-		if err := pl.gone(ctx, workload.ReplicaSets, ofVersion(r)); err != nil {
+		if err := run.waitGone(ctx, workload.ReplicaSets, ofVersion(r)); err != nil {
 			return err
 		}
 	}
-	return pl.Still(ctx, pl.limit)
+	return run.WaitIdle(ctx, run.limit)
 }
 
 // runUndo undoes the rollout and records the message that kubectl would print, even if that is an
 // error.
-func (pl *play) ask(ctx context.Context) error {
+func (run *scriptRun) runUndo(ctx context.Context) error {
 	to := 0
-	if pl.p.Act == UndoTo {
-		to = pl.p.ToRevision
+	if run.p.Action == ActionUndoTo {
+		to = run.p.ToRevision
 	}
-	answer, err := pl.Undo(ctx, to)
+	output, err := run.Undo(ctx, to)
 	switch {
 	case errors.Is(err, deployment.ErrNoHistory), errors.Is(err, deployment.ErrRevisionNotFound):
-		answer = err.Error()
+		output = err.Error()
 	case err != nil:
 		return err
 	}
-	pl.Stage.Recorder.LogLine(kubectl)(answer)
+	run.Driver.Recorder.LogLine(kubectl)(output)
 	return nil
 }
 
@@ -108,9 +108,9 @@ func ofVersion(version string) func(*series.View) bool {
 }
 
 // objects returns the current objects of a resource that satisfy match.
-func (pl *play) objects(resource string, match func(*series.View) bool) ([]series.View, error) {
+func (run *scriptRun) objects(resource string, match func(*series.View) bool) ([]series.View, error) {
 	var out []series.View
-	for _, o := range pl.Stage.Recorder.Objects(resource, pl.Stage.Namespace) {
+	for _, o := range run.Driver.Recorder.Objects(resource, run.Driver.Namespace) {
 		var v series.View
 		if err := json.Unmarshal(o.Body, &v); err != nil {
 			return nil, fmt.Errorf("%s %s: %w", resource, o.Name, err)
@@ -123,17 +123,17 @@ func (pl *play) objects(resource string, match func(*series.View) bool) ([]serie
 }
 
 // waitGone waits until the current objects that satisfy match are deleted.
-func (pl *play) gone(ctx context.Context, resource string, match func(*series.View) bool) error {
-	objects, err := pl.objects(resource, match)
+func (run *scriptRun) waitGone(ctx context.Context, resource string, match func(*series.View) bool) error {
+	objects, err := run.objects(resource, match)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, pl.limit, driver.ErrNotReached)
+	ctx, cancel := context.WithTimeoutCause(ctx, run.limit, driver.ErrNotReached)
 	defer cancel()
 	for _, o := range objects {
-		err := pl.Stage.Recorder.WaitGone(ctx, resource, pl.Stage.Namespace, o.Metadata.Name)
+		err := run.Driver.Recorder.WaitGone(ctx, resource, run.Driver.Namespace, o.Metadata.Name)
 		if err != nil && errors.Is(context.Cause(ctx), driver.ErrNotReached) {
-			return fmt.Errorf("the end of %s %s: %w within %s", resource, o.Metadata.Name, driver.ErrNotReached, pl.limit)
+			return fmt.Errorf("the end of %s %s: %w within %s", resource, o.Metadata.Name, driver.ErrNotReached, run.limit)
 		}
 		if err != nil {
 			return err

@@ -11,30 +11,30 @@ import (
 
 // Series names.
 const (
-	Answer = "answer"     // the message of kubectl rollout undo
-	Kept   = "kept"       // ReplicaSets of all versions
-	Life   = "deployment" // whether the Deployment exists, with its finalizers
-	Exists = "exists"     // 1 while the Deployment exists
-	Owned  = "owned"      // non-terminating pods that a ReplicaSet controls
-	Own    = "own"        // the owned pods that the ReplicaSet created
-	Free   = "free-sets"  // ReplicaSets that no Deployment controls
+	KubectlOutput       = "answer"     // the message of kubectl rollout undo
+	ReplicaSetCount     = "kept"       // ReplicaSets of all versions
+	DeploymentState     = "deployment" // whether the Deployment exists, with its finalizers
+	DeploymentExists    = "exists"     // 1 while the Deployment exists
+	OwnedPods           = "owned"      // non-terminating pods that a ReplicaSet controls
+	CreatedPods         = "own"        // the owned pods that the ReplicaSet created
+	OrphanedReplicaSets = "free-sets"  // ReplicaSets that no Deployment controls
 )
 
 // ReplicaSetStateOf names the series of a version's ReplicaSet: whether it has an owner, and its
 // finalizers.
-func LifeOf(version string) string { return "replicaset." + version }
+func ReplicaSetStateOf(version string) string { return "replicaset." + version }
 
 // RevisionHistoryOf names the series of the former revision numbers of a version's ReplicaSet.
-func PastOf(version string) string { return "past." + version }
+func RevisionHistoryOf(version string) string { return "past." + version }
 
 // NonTerminatingOf names the series that counts a role's non-terminating pods. OwnedOf names the
 // series that counts those controlled by a ReplicaSet.
-func AliveOf(role string) string { return "alive." + role }
-func OwnedOf(role string) string { return "owned." + role }
+func NonTerminatingOf(role string) string { return "alive." + role }
+func OwnedOf(role string) string          { return "owned." + role }
 
 // revisionHistoryAnnotation holds a ReplicaSet's former revision numbers
 // (pkg/controller/deployment/util/deployment_util.go:41, v1.37.2).
-const pastAnnotation = "deployment.kubernetes.io/revision-history"
+const revisionHistoryAnnotation = "deployment.kubernetes.io/revision-history"
 
 // States of the Deployment and its ReplicaSets, without finalizers.
 const (
@@ -47,45 +47,45 @@ const (
 // definitions defines the series that only this scenario uses.
 func definitions(versions []string) []series.Definition {
 	defs := []series.Definition{
-		{Name: Answer, Doc: "answers of kubectl rollout undo", Log: &series.FromLog{Component: kubectl, Match: regexp.MustCompile(`.+`)}},
-		life(Life, "the Deployment, with its finalizers", workload.Deployments, func(v *series.View) (string, bool) {
-			return there, v.Metadata.Name == workload.Name
+		{Name: KubectlOutput, Doc: "answers of kubectl rollout undo", Log: &series.FromLog{Component: kubectl, Match: regexp.MustCompile(`.+`)}},
+		defineState(DeploymentState, "the Deployment, with its finalizers", workload.Deployments, func(v *series.View) (string, bool) {
+			return there, v.Metadata.Name == workload.ObjectName
 		}),
-		count(Exists, "Deployments", workload.Deployments, func(v *series.View) bool { return v.Metadata.Name == workload.Name }),
-		count(Free, "ReplicaSets that no Deployment controls", workload.ReplicaSets, func(v *series.View) bool { return !controls(v, "Deployment") }),
-		count(Owned, "pods that a ReplicaSet controls", workload.Pods, owned),
-		count(Own, "pods that a ReplicaSet controls and created", workload.Pods, own),
+		count(DeploymentExists, "Deployments", workload.Deployments, func(v *series.View) bool { return v.Metadata.Name == workload.ObjectName }),
+		count(OrphanedReplicaSets, "ReplicaSets that no Deployment controls", workload.ReplicaSets, func(v *series.View) bool { return !isControlledBy(v, "Deployment") }),
+		count(OwnedPods, "pods that a ReplicaSet controls", workload.Pods, isOwned),
+		count(CreatedPods, "pods that a ReplicaSet controls and created", workload.Pods, isCreatedByReplicaSet),
 	}
-	for _, role := range []string{Foreign, Stray, Released} {
+	for _, role := range []string{RoleForeign, RoleStray, RoleReleased} {
 		defs = append(defs,
-			count(AliveOf(role), role+" pods that do not terminate", workload.Pods, func(v *series.View) bool { return alive(v) && has(v, role) }),
-			count(OwnedOf(role), role+" pods that a ReplicaSet controls", workload.Pods, func(v *series.View) bool { return owned(v) && has(v, role) }),
+			count(NonTerminatingOf(role), role+" pods that do not terminate", workload.Pods, func(v *series.View) bool { return alive(v) && hasRole(v, role) }),
+			count(OwnedOf(role), role+" pods that a ReplicaSet controls", workload.Pods, func(v *series.View) bool { return isOwned(v) && hasRole(v, role) }),
 		)
 	}
 	var sets []string
 	for _, version := range versions {
-		sets = append(sets, workload.Sets(version))
-		defs = append(defs, lifeOf(version), pastOf(version))
+		sets = append(sets, workload.ReplicaSetCountOf(version))
+		defs = append(defs, defineReplicaSetState(version), defineRevisionHistory(version))
 	}
-	return append(defs, series.Definition{Name: Kept, Unit: "ReplicaSets", Doc: "ReplicaSets of all versions", Derive: &series.Derived{
+	return append(defs, series.Definition{Name: ReplicaSetCount, Unit: "ReplicaSets", Doc: "ReplicaSets of all versions", Derive: &series.Derived{
 		Inputs: sets, Value: sum,
 	}})
 }
 
-func lifeOf(version string) series.Definition {
-	return life(LifeOf(version), "the ReplicaSet of "+version+", its owner and its finalizers", workload.ReplicaSets, func(v *series.View) (string, bool) {
+func defineReplicaSetState(version string) series.Definition {
+	return defineState(ReplicaSetStateOf(version), "the ReplicaSet of "+version+", its owner and its finalizers", workload.ReplicaSets, func(v *series.View) (string, bool) {
 		state := ownerless
-		if controls(v, "Deployment") {
+		if isControlledBy(v, "Deployment") {
 			state = controlled
 		}
 		return state, v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version
 	})
 }
 
-func pastOf(version string) series.Definition {
-	return series.Definition{Name: PastOf(version), Doc: "former revisions of the ReplicaSet of " + version, Object: &series.FromObject{
+func defineRevisionHistory(version string) series.Definition {
+	return series.Definition{Name: RevisionHistoryOf(version), Doc: "former revisions of the ReplicaSet of " + version, Object: &series.FromObject{
 		Resource: workload.ReplicaSets, Value: func(v *series.View) (series.Value, bool) {
-			past := v.Metadata.Annotations[pastAnnotation]
+			past := v.Metadata.Annotations[revisionHistoryAnnotation]
 			return series.Text(past), past != "" && v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version
 		},
 	}}
@@ -93,9 +93,9 @@ func pastOf(version string) series.Definition {
 
 // defineState defines a series with one object's state and finalizers, from its creation to its
 // deletion.
-func life(name, doc, resource string, state func(*series.View) (string, bool)) series.Definition {
+func defineState(name, doc, resource string, state func(*series.View) (string, bool)) series.Definition {
 	end := series.Text(gone)
-	return series.Definition{Name: name, Doc: doc, Object: &series.FromObject{Resource: resource, Gone: &end, Value: func(v *series.View) (series.Value, bool) {
+	return series.Definition{Name: name, Doc: doc, Object: &series.FromObject{Resource: resource, Deleted: &end, Value: func(v *series.View) (series.Value, bool) {
 		text, ok := state(v)
 		return series.Text(withFinalizers(text, v.Metadata.Finalizers...)), ok
 	}}}
@@ -114,16 +114,16 @@ func count(name, doc, resource string, counts func(*series.View) bool) series.De
 func alive(v *series.View) bool { return v.Metadata.DeletionTimestamp == "" }
 
 // isOwned reports whether a pod is controlled by a ReplicaSet and is not terminating.
-func owned(v *series.View) bool { return alive(v) && controls(v, "ReplicaSet") }
+func isOwned(v *series.View) bool { return alive(v) && isControlledBy(v, "ReplicaSet") }
 
 // isCreatedByReplicaSet reports whether a pod is owned and was neither created nor modified by the
 // script.
-func own(v *series.View) bool { return owned(v) && has(v, "") }
+func isCreatedByReplicaSet(v *series.View) bool { return isOwned(v) && hasRole(v, "") }
 
-func has(v *series.View, role string) bool { return v.Metadata.Labels[RoleLabel] == role }
+func hasRole(v *series.View, role string) bool { return v.Metadata.Labels[RoleLabel] == role }
 
 // isControlledBy reports whether the object's controlling owner is of the given kind.
-func controls(v *series.View, kind string) bool {
+func isControlledBy(v *series.View, kind string) bool {
 	for _, o := range v.Metadata.OwnerReferences {
 		if o.Controller && o.Kind == kind {
 			return true

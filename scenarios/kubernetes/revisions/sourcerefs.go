@@ -47,7 +47,7 @@ const (
 // model.
 var tags = [4]string{"v1.33.4", "v1.34.2", "v1.36.3", "v1.37.2"}
 
-var places = map[source]struct {
+var sourceLocations = map[source]struct {
 	file  string
 	lines [4]int
 }{
@@ -81,15 +81,15 @@ func sources(group deployment.Group, of ...source) []string {
 	}
 	var out []string
 	for _, s := range of {
-		out = append(out, fmt.Sprintf("%s:%d (%s)", places[s].file, places[s].lines[i], tags[i]))
+		out = append(out, fmt.Sprintf("%s:%d (%s)", sourceLocations[s].file, sourceLocations[s].lines[i], tags[i]))
 	}
 	return out
 }
 
 // Source locations in kubectl. They do not depend on the cluster's version.
 const (
-	rollback  = "k8s.io/kubectl/pkg/polymorphichelpers/rollback.go:99 (v0.37.2)"
-	whichOne  = "k8s.io/kubectl/pkg/polymorphichelpers/rollback.go:212 (v0.37.2)"
-	whenSame  = "k8s.io/kubectl/pkg/polymorphichelpers/rollback.go:131 (v0.37.2)"
-	rolledOut = "rolled back" // rollback.go:43
+	refRollback       = "k8s.io/kubectl/pkg/polymorphichelpers/rollback.go:99 (v0.37.2)"
+	refSelectRevision = "k8s.io/kubectl/pkg/polymorphichelpers/rollback.go:212 (v0.37.2)"
+	refSkipRollback   = "k8s.io/kubectl/pkg/polymorphichelpers/rollback.go:131 (v0.37.2)"
+	rolledBackMessage = "rolled back" // rollback.go:43
 )

@@ -26,12 +26,12 @@ const (
 )
 
 const (
-	revisionAnnotation = "deployment.kubernetes.io/revision"
-	pastAnnotation     = "deployment.kubernetes.io/revision-history"
+	revisionAnnotation        = "deployment.kubernetes.io/revision"
+	revisionHistoryAnnotation = "deployment.kubernetes.io/revision-history"
 )
 
-func load(t testing.TB, name string) *tape {
-	return &tape{enginetest.Load(t, filepath.Join("testdata", name)), t}
+func load(t testing.TB, name string) *editableRecording {
+	return &editableRecording{enginetest.Load(t, filepath.Join("testdata", name)), t}
 }
 
 // TestRealRecordingsPass checks that every claim holds for the unmodified recordings.
@@ -58,75 +58,75 @@ func TestRealRecordingsPass(t *testing.T) {
 
 // TestTamperedRecordingsBreakClaims checks that each claim can fail. A claim that cannot would test
 // nothing.
-func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
+func TestTamperedRecordingsBreakClaims(t *testing.T) {
 	for name, c := range map[string]struct {
 		recording string
-		alter     func(*tape)
+		alter     func(*editableRecording)
 		claim     string
 	}{
-		"undo leaves the old number":          {limit10, func(tp *tape) { tp.number(workload.V2, "4", "2") }, "revisions-v2"},
-		"undo gives a number that is taken":   {limit10, func(tp *tape) { tp.number(workload.V2, "4", "3") }, "revisions-v2"},
-		"the Deployment keeps its number":     {limit10, func(tp *tape) { tp.deploymentNumber("4", "3") }, "revisions"},
-		"the old number is forgotten":         {limit10, func(tp *tape) { tp.annotate(workload.V2, pastAnnotation, "3") }, "past-v2"},
-		"a ReplicaSet goes that is kept":      {limit10, func(tp *tape) { tp.remove(workload.V1, workload.StepSettle) }, "kept-v1"},
-		"the current ReplicaSet goes":         {limit10, func(tp *tape) { tp.remove(workload.V2, workload.StepQuiet) }, "current-stays"},
-		"the current one goes, in time":       {limit0, func(tp *tape) { tp.remove(workload.V3, revisions.StepUndo) }, "current-stays"},
-		"a ReplicaSet stays that must go":     {limit1, func(tp *tape) { tp.keep(workload.V1) }, "kept-v1"},
-		"its number stays with it":            {limit1, func(tp *tape) { tp.keep(workload.V1) }, "revisions-v1"},
-		"a ReplicaSet goes too early":         {limit1, func(tp *tape) { tp.removeEarly(workload.V1, revisions.StepThird) }, "most-kept"},
-		"one ReplicaSet too many is kept":     {limit0, func(tp *tape) { tp.keep(workload.V1) }, "most-kept"},
-		"undo says that there was nothing":    {limit10, func(tp *tape) { tp.say(`no rollout history found for deployment "drill"`) }, "answer"},
-		"undo says that it did what it could": {limit0, func(tp *tape) { tp.say("rolled back") }, "answer"},
-		"a size jumps":                        {limit10, func(tp *tape) { tp.resize(workload.V3, 7) }, "moves"},
-		"a number changes in the quiet time":  {limit10, func(tp *tape) { tp.deploymentLater("5") }, "quiet"},
+		"undo leaves the old number":          {limit10, func(tp *editableRecording) { tp.number(workload.V2, "4", "2") }, "revisions-v2"},
+		"undo gives a number that is taken":   {limit10, func(tp *editableRecording) { tp.number(workload.V2, "4", "3") }, "revisions-v2"},
+		"the Deployment keeps its number":     {limit10, func(tp *editableRecording) { tp.deploymentNumber("4", "3") }, "revisions"},
+		"the old number is forgotten":         {limit10, func(tp *editableRecording) { tp.annotate(workload.V2, revisionHistoryAnnotation, "3") }, "past-v2"},
+		"a ReplicaSet goes that is kept":      {limit10, func(tp *editableRecording) { tp.remove(workload.V1, workload.StepSettle) }, "kept-v1"},
+		"the current ReplicaSet goes":         {limit10, func(tp *editableRecording) { tp.remove(workload.V2, workload.StepQuiet) }, "current-stays"},
+		"the current one goes, in time":       {limit0, func(tp *editableRecording) { tp.remove(workload.V3, revisions.StepUndo) }, "current-stays"},
+		"a ReplicaSet stays that must go":     {limit1, func(tp *editableRecording) { tp.keep(workload.V1) }, "kept-v1"},
+		"its number stays with it":            {limit1, func(tp *editableRecording) { tp.keep(workload.V1) }, "revisions-v1"},
+		"a ReplicaSet goes too early":         {limit1, func(tp *editableRecording) { tp.removeEarly(workload.V1, revisions.StepUpdateToV3) }, "most-kept"},
+		"one ReplicaSet too many is kept":     {limit0, func(tp *editableRecording) { tp.keep(workload.V1) }, "most-kept"},
+		"undo says that there was nothing":    {limit10, func(tp *editableRecording) { tp.setKubectlOutput(`no rollout history found for deployment "drill"`) }, "answer"},
+		"undo says that it did what it could": {limit0, func(tp *editableRecording) { tp.setKubectlOutput("rolled back") }, "answer"},
+		"a size jumps":                        {limit10, func(tp *editableRecording) { tp.resize(workload.V3, 7) }, "moves"},
+		"a number changes in the quiet time":  {limit10, func(tp *editableRecording) { tp.changeRevisionInQuietPeriod("5") }, "quiet"},
 
-		"a foreign pod is deleted":          {adopt, func(tp *tape) { tp.vanish(revisions.Foreign, workload.StepQuiet) }, "foreign-stays"},
-		"a foreign pod is adopted":          {adopt, func(tp *tape) { tp.own(revisions.Foreign) }, "foreign-free"},
-		"a foreign pod is counted":          {adopt, func(tp *tape) { tp.count(revisions.StepForeign, 3) }, "foreign-uncounted"},
-		"a foreign pod is counted later":    {adopt, func(tp *tape) { tp.count(revisions.StepRelease, 3) }, "counted"},
-		"a foreign pod is never ready":      {adopt, func(tp *tape) { tp.unready(revisions.Foreign) }, "foreign-ready"},
-		"a stray pod is not adopted":        {adopt, func(tp *tape) { tp.disown(revisions.Stray) }, "stray-adopted"},
-		"a stray pod stays":                 {adopt, func(tp *tape) { tp.survive(revisions.Stray) }, "stray-goes"},
-		"one pod too many stays":            {adopt, func(tp *tape) { tp.survive(revisions.Stray) }, "owned"},
-		"another pod goes for the stray":    {adopt, func(tp *tape) { tp.vanish("", revisions.StepStray) }, "own-stay"},
-		"a released pod keeps its owner":    {adopt, func(tp *tape) { tp.own(revisions.Released) }, "released"},
-		"a released pod is deleted":         {adopt, func(tp *tape) { tp.vanish(revisions.Released, workload.StepQuiet) }, "released-stays"},
-		"a released pod is not replaced":    {adopt, func(tp *tape) { tp.withoutReplacement() }, "replaced"},
-		"an owned pod is not ready":         {adopt, func(tp *tape) { tp.unready("") }, "final-ready"},
-		"an owned pod vanishes at the end":  {adopt, func(tp *tape) { tp.vanish("", workload.StepQuiet) }, "final-existing"},
-		"the Deployment scales for a stray": {adopt, func(tp *tape) { tp.resize(workload.V1, 3) }, "size"},
+		"a foreign pod is deleted":          {adopt, func(tp *editableRecording) { tp.deletePod(revisions.RoleForeign, workload.StepQuiet) }, "foreign-stays"},
+		"a foreign pod is adopted":          {adopt, func(tp *editableRecording) { tp.own(revisions.RoleForeign) }, "foreign-free"},
+		"a foreign pod is counted":          {adopt, func(tp *editableRecording) { tp.setStatusReplicas(revisions.StepCreateForeignPod, 3) }, "foreign-uncounted"},
+		"a foreign pod is counted later":    {adopt, func(tp *editableRecording) { tp.setStatusReplicas(revisions.StepReleasePod, 3) }, "counted"},
+		"a foreign pod is never ready":      {adopt, func(tp *editableRecording) { tp.unready(revisions.RoleForeign) }, "foreign-ready"},
+		"a stray pod is not adopted":        {adopt, func(tp *editableRecording) { tp.disown(revisions.RoleStray) }, "stray-adopted"},
+		"a stray pod stays":                 {adopt, func(tp *editableRecording) { tp.keepPod(revisions.RoleStray) }, "stray-goes"},
+		"one pod too many stays":            {adopt, func(tp *editableRecording) { tp.keepPod(revisions.RoleStray) }, "owned"},
+		"another pod goes for the stray":    {adopt, func(tp *editableRecording) { tp.deletePod("", revisions.StepCreateStrayPod) }, "own-stay"},
+		"a released pod keeps its owner":    {adopt, func(tp *editableRecording) { tp.own(revisions.RoleReleased) }, "released"},
+		"a released pod is deleted":         {adopt, func(tp *editableRecording) { tp.deletePod(revisions.RoleReleased, workload.StepQuiet) }, "released-stays"},
+		"a released pod is not replaced":    {adopt, func(tp *editableRecording) { tp.withoutReplacement() }, "replaced"},
+		"an owned pod is not ready":         {adopt, func(tp *editableRecording) { tp.unready("") }, "final-ready"},
+		"an owned pod vanishes at the end":  {adopt, func(tp *editableRecording) { tp.deletePod("", workload.StepQuiet) }, "final-existing"},
+		"the Deployment scales for a stray": {adopt, func(tp *editableRecording) { tp.resize(workload.V1, 3) }, "size"},
 
-		"a pod goes before its ReplicaSet":      {background, func(tp *tape) { tp.vanishBefore(workload.V2) }, "order"},
-		"a ReplicaSet goes before its owner":    {background, func(tp *tape) { tp.remove(workload.V2, revisions.StepDelete) }, "order"},
-		"a pod outlives its owner for good":     {background, func(tp *tape) { tp.outlive() }, "left-pods"},
-		"a ReplicaSet outlives its owner":       {background, func(tp *tape) { tp.keep(workload.V1) }, "left-replicasets"},
-		"a pod outlives its owner":              {foreground, func(tp *tape) { tp.outliveFor(workload.V2) }, "order"},
-		"the Deployment goes first":             {foreground, func(tp *tape) { tp.deploymentFirst() }, "order"},
-		"no finalizer holds the Deployment":     {foreground, func(tp *tape) { tp.unhold(workload.Deployments) }, "deployment"},
-		"no finalizer holds the ReplicaSet":     {foreground, func(tp *tape) { tp.unhold(workload.ReplicaSets) }, "replicaset-v2"},
-		"a dying ReplicaSet makes a pod":        {foreground, func(tp *tape) { tp.anotherPod() }, "no-new-pod"},
-		"an orphan goes":                        {orphan, func(tp *tape) { tp.remove(workload.V1, workload.StepQuiet) }, "left-replicasets"},
-		"an orphan goes with the Deployment":    {orphan, func(tp *tape) { tp.remove(workload.V1, revisions.StepDelete) }, "order"},
-		"an orphan still has its owner":         {orphan, func(tp *tape) { tp.ownSets() }, "order"},
-		"an orphan's owner is gone and named":   {orphan, func(tp *tape) { tp.ownSets() }, "replicaset-v1"},
-		"the orphans' pods lose their owner":    {orphan, func(tp *tape) { tp.disownAll() }, "left-owned"},
-		"an orphan's pod goes":                  {orphan, func(tp *tape) { tp.vanish("", workload.StepQuiet) }, "left-pods"},
-		"an orphan is not taken back":           {orphan, func(tp *tape) { tp.refuse() }, "taken-back-v2"},
-		"an orphan gets another number":         {orphan, func(tp *tape) { tp.annotate(workload.V2, revisionAnnotation, "3") }, "old-revision-v2"},
-		"a pod is made for the one taken back":  {orphan, func(tp *tape) { tp.podLater() }, "old-pods"},
-		"the Deployment begins with its number": {background, func(tp *tape) { tp.numberLater("3") }, "new-revision"},
+		"a pod goes before its ReplicaSet":      {background, func(tp *editableRecording) { tp.deletePodBeforeReplicaSet(workload.V2) }, "order"},
+		"a ReplicaSet goes before its owner":    {background, func(tp *editableRecording) { tp.remove(workload.V2, revisions.StepDelete) }, "order"},
+		"a pod outlives its owner for good":     {background, func(tp *editableRecording) { tp.dropPodDeletion() }, "left-pods"},
+		"a ReplicaSet outlives its owner":       {background, func(tp *editableRecording) { tp.keep(workload.V1) }, "left-replicasets"},
+		"a pod outlives its owner":              {foreground, func(tp *editableRecording) { tp.deletePodAfterReplicaSet(workload.V2) }, "order"},
+		"the Deployment goes first":             {foreground, func(tp *editableRecording) { tp.deleteDeploymentFirst() }, "order"},
+		"no finalizer holds the Deployment":     {foreground, func(tp *editableRecording) { tp.unhold(workload.Deployments) }, "deployment"},
+		"no finalizer holds the ReplicaSet":     {foreground, func(tp *editableRecording) { tp.unhold(workload.ReplicaSets) }, "replicaset-v2"},
+		"a dying ReplicaSet makes a pod":        {foreground, func(tp *editableRecording) { tp.addPodDuringDeletion() }, "no-new-pod"},
+		"an orphan goes":                        {orphan, func(tp *editableRecording) { tp.remove(workload.V1, workload.StepQuiet) }, "left-replicasets"},
+		"an orphan goes with the Deployment":    {orphan, func(tp *editableRecording) { tp.remove(workload.V1, revisions.StepDelete) }, "order"},
+		"an orphan still has its owner":         {orphan, func(tp *editableRecording) { tp.ownSets() }, "order"},
+		"an orphan's owner is gone and named":   {orphan, func(tp *editableRecording) { tp.ownSets() }, "replicaset-v1"},
+		"the orphans' pods lose their owner":    {orphan, func(tp *editableRecording) { tp.disownAll() }, "left-owned"},
+		"an orphan's pod goes":                  {orphan, func(tp *editableRecording) { tp.deletePod("", workload.StepQuiet) }, "left-pods"},
+		"an orphan is not taken back":           {orphan, func(tp *editableRecording) { tp.keepOrphaned() }, "taken-back-v2"},
+		"an orphan gets another number":         {orphan, func(tp *editableRecording) { tp.annotate(workload.V2, revisionAnnotation, "3") }, "old-revision-v2"},
+		"a pod is made for the one taken back":  {orphan, func(tp *editableRecording) { tp.addPodAfterRecreation() }, "old-pods"},
+		"the Deployment begins with its number": {background, func(tp *editableRecording) { tp.numberLater("3") }, "new-revision"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			tp := load(t, c.recording)
 			c.alter(tp)
-			tp.Breaks(c.claim)
+			tp.AssertBreaks(c.claim)
 		})
 	}
 }
 
 // TestObservedValues checks the text that passing claims report as observed.
-func TestWhatWasSeen(t *testing.T) {
+func TestObservedValues(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]map[string]string{
 		limit1:     {"current-stays": "v1, v2, v3, v2: each stayed", "kept-v1": "removed", "kept-v2": "kept"},
@@ -148,10 +148,10 @@ func TestWhatWasSeen(t *testing.T) {
 }
 
 // A quiet period proves nothing if the controller fails the liveness check afterwards.
-func TestSilenceWithoutALifeProvesNothing(t *testing.T) {
+func TestDeadControllerIsInconclusive(t *testing.T) {
 	t.Parallel()
 	tp := load(t, limit10)
-	tp.each(workload.Deployments, func(v *series.View) bool { return v.Metadata.Labels[workload.AskedLabel] != "" }, func(i int) {
+	tp.each(workload.Deployments, func(v *series.View) bool { return v.Metadata.Labels[workload.LivenessCheckLabel] != "" }, func(i int) {
 		tp.Set(i, 0, "status", "observedGeneration")
 	})
 	for _, c := range tp.Verdict().Claims {
@@ -162,12 +162,12 @@ func TestSilenceWithoutALifeProvesNothing(t *testing.T) {
 }
 
 // editableRecording adds this scenario's tampering methods to a recording.
-type tape struct {
-	*enginetest.Tape
+type editableRecording struct {
+	*enginetest.Recording
 	t testing.TB
 }
 
-func (tp *tape) view(i int) *series.View {
+func (tp *editableRecording) view(i int) *series.View {
 	v := &series.View{}
 	if err := json.Unmarshal(tp.Facts[i].Object.Body, v); err != nil {
 		tp.t.Fatal(err)
@@ -176,7 +176,7 @@ func (tp *tape) view(i int) *series.View {
 }
 
 // indexes returns the indexes of the events about matching objects of a resource.
-func (tp *tape) indexes(resource string, match func(*series.View) bool) []int {
+func (tp *editableRecording) indexes(resource string, match func(*series.View) bool) []int {
 	var out []int
 	for i := range tp.Facts {
 		if o := tp.Facts[i].Object; o != nil && o.Resource == resource && match(tp.view(i)) {
@@ -187,7 +187,7 @@ func (tp *tape) indexes(resource string, match func(*series.View) bool) []int {
 }
 
 // each calls do for each matching event. At least one must match.
-func (tp *tape) each(resource string, match func(*series.View) bool, do func(i int)) {
+func (tp *editableRecording) each(resource string, match func(*series.View) bool, do func(i int)) {
 	tp.t.Helper()
 	found := tp.indexes(resource, match)
 	if len(found) == 0 {
@@ -199,7 +199,7 @@ func (tp *tape) each(resource string, match func(*series.View) bool, do func(i i
 }
 
 // dropWhere removes the matching events.
-func (tp *tape) dropWhere(resource string, match func(*recording.Object, *series.View) bool) {
+func (tp *editableRecording) dropWhere(resource string, match func(*recording.Object, *series.View) bool) {
 	tp.t.Helper()
 	found := tp.indexes(resource, func(*series.View) bool { return true })
 	n := len(tp.Facts)
@@ -224,7 +224,7 @@ func role(name string) func(*series.View) bool {
 }
 
 // lastBefore returns the index of the last matching event before a step.
-func (tp *tape) lastBefore(resource, step string, match func(*series.View) bool) int {
+func (tp *editableRecording) lastBefore(resource, step string, match func(*series.View) bool) int {
 	tp.t.Helper()
 	last, end := -1, tp.StepBegin(step)
 	for _, i := range tp.indexes(resource, match) {
@@ -239,7 +239,7 @@ func (tp *tape) lastBefore(resource, step string, match func(*series.View) bool)
 }
 
 // deleteAt inserts an object's deletion at the start of a step.
-func (tp *tape) deleteAt(step string, i int) {
+func (tp *editableRecording) deleteAt(step string, i int) {
 	at := tp.StepBegin(step)
 	rv := tp.newest(at)
 	n := tp.Insert(at, i, func(o *recording.Object) { o.Change, o.RV = recording.Deleted, rv })
@@ -247,7 +247,7 @@ func (tp *tape) deleteAt(step string, i int) {
 }
 
 // newest returns the highest resourceVersion received before an event.
-func (tp *tape) newest(before int) uint64 {
+func (tp *editableRecording) newest(before int) uint64 {
 	rv := uint64(0)
 	for i := range before {
 		if o := tp.Facts[i].Object; o != nil {
@@ -257,7 +257,7 @@ func (tp *tape) newest(before int) uint64 {
 	return rv
 }
 
-func (tp *tape) annotate(version, annotation, value string) {
+func (tp *editableRecording) annotate(version, annotation, value string) {
 	tp.each(workload.ReplicaSets, of(version), func(i int) {
 		if tp.view(i).Metadata.Annotations[annotation] != "" {
 			tp.Set(i, value, "metadata", "annotations", annotation)
@@ -265,7 +265,7 @@ func (tp *tape) annotate(version, annotation, value string) {
 	})
 }
 
-func (tp *tape) number(version, from, to string) {
+func (tp *editableRecording) number(version, from, to string) {
 	tp.each(workload.ReplicaSets, of(version), func(i int) {
 		if tp.view(i).Metadata.Annotations[revisionAnnotation] == from {
 			tp.Set(i, to, "metadata", "annotations", revisionAnnotation)
@@ -273,14 +273,14 @@ func (tp *tape) number(version, from, to string) {
 	})
 }
 
-func (tp *tape) deploymentNumber(from, to string) {
+func (tp *editableRecording) deploymentNumber(from, to string) {
 	tp.each(workload.Deployments, func(v *series.View) bool { return v.Metadata.Annotations[revisionAnnotation] == from }, func(i int) {
 		tp.Set(i, to, "metadata", "annotations", revisionAnnotation)
 	})
 }
 
 // changeRevisionInQuietPeriod changes the Deployment's revision during the quiet period.
-func (tp *tape) deploymentLater(number string) {
+func (tp *editableRecording) changeRevisionInQuietPeriod(number string) {
 	i := tp.lastBefore(workload.Deployments, workload.StepQuiet, func(*series.View) bool { return true })
 	at := tp.StepBegin(workload.StepQuiet)
 	rv := tp.newest(at)
@@ -290,24 +290,24 @@ func (tp *tape) deploymentLater(number string) {
 }
 
 // remove deletes a version's ReplicaSet at the start of a step.
-func (tp *tape) remove(version, step string) {
+func (tp *editableRecording) remove(version, step string) {
 	tp.deleteAt(step, tp.lastBefore(workload.ReplicaSets, step, of(version)))
 }
 
 // keep drops the deletion of a version's ReplicaSet.
-func (tp *tape) keep(version string) {
+func (tp *editableRecording) keep(version string) {
 	tp.dropWhere(workload.ReplicaSets, func(o *recording.Object, v *series.View) bool {
 		return o.Change == recording.Deleted && of(version)(v)
 	})
 }
 
 // removeEarly moves the deletion of a version's ReplicaSet to the start of a step.
-func (tp *tape) removeEarly(version, step string) {
+func (tp *editableRecording) removeEarly(version, step string) {
 	tp.keep(version)
 	tp.remove(version, step)
 }
 
-func (tp *tape) say(text string) {
+func (tp *editableRecording) setKubectlOutput(text string) {
 	for i := range tp.Facts {
 		if l := tp.Facts[i].Log; l != nil && l.Component == "kubectl" {
 			line := *l
@@ -319,20 +319,20 @@ func (tp *tape) say(text string) {
 	tp.t.Fatal("kubectl says nothing")
 }
 
-func (tp *tape) resize(version string, to int) {
+func (tp *editableRecording) resize(version string, to int) {
 	found := tp.indexes(workload.ReplicaSets, of(version))
 	tp.Set(found[len(found)-1], to, "spec", "replicas")
 }
 
 // deletePod deletes a pod with the given role at the start of a step.
-func (tp *tape) vanish(name, step string) {
+func (tp *editableRecording) deletePod(name, step string) {
 	tp.deleteAt(step, tp.lastBefore(workload.Pods, step, func(v *series.View) bool {
-		return role(name)(v) && v.Metadata.DeletionTimestamp == "" && tp.lives(v.Metadata.Name, step)
+		return role(name)(v) && v.Metadata.DeletionTimestamp == "" && tp.existsAt(v.Metadata.Name, step)
 	}))
 }
 
 // existsAt reports whether the named pod still exists when a step starts.
-func (tp *tape) lives(name, step string) bool {
+func (tp *editableRecording) existsAt(name, step string) bool {
 	end := tp.StepBegin(step)
 	for _, i := range tp.indexes(workload.Pods, func(v *series.View) bool { return v.Metadata.Name == name }) {
 		if i < end && tp.Facts[i].Object.Change == recording.Deleted {
@@ -346,31 +346,31 @@ func owner(kind string) []any {
 	return []any{map[string]any{"kind": kind, "name": "drill", "controller": true}}
 }
 
-func (tp *tape) own(name string) {
+func (tp *editableRecording) own(name string) {
 	tp.each(workload.Pods, role(name), func(i int) { tp.Set(i, owner("ReplicaSet"), "metadata", "ownerReferences") })
 }
 
-func (tp *tape) disown(name string) {
+func (tp *editableRecording) disown(name string) {
 	tp.each(workload.Pods, role(name), func(i int) { tp.Set(i, []any{}, "metadata", "ownerReferences") })
 }
 
-func (tp *tape) disownAll() {
+func (tp *editableRecording) disownAll() {
 	tp.each(workload.Pods, func(*series.View) bool { return true }, func(i int) { tp.Set(i, []any{}, "metadata", "ownerReferences") })
 }
 
-func (tp *tape) unready(name string) {
+func (tp *editableRecording) unready(name string) {
 	tp.each(workload.Pods, role(name), func(i int) { tp.Set(i, []any{}, "status", "conditions") })
 }
 
 // keepPod drops a pod's deletion.
-func (tp *tape) survive(name string) {
+func (tp *editableRecording) keepPod(name string) {
 	tp.dropWhere(workload.Pods, func(o *recording.Object, v *series.View) bool {
 		return role(name)(v) && (o.Change == recording.Deleted || v.Metadata.DeletionTimestamp != "")
 	})
 }
 
 // setStatusReplicas sets the ReplicaSet's status.replicas from the start of a step onward.
-func (tp *tape) count(step string, n int) {
+func (tp *editableRecording) setStatusReplicas(step string, n int) {
 	i := tp.lastBefore(workload.ReplicaSets, step, of(workload.V1))
 	at := tp.StepBegin(step)
 	rv := tp.newest(at)
@@ -378,8 +378,8 @@ func (tp *tape) count(step string, n int) {
 }
 
 // withoutReplacement drops the pod that replaced the released one.
-func (tp *tape) withoutReplacement() {
-	step := tp.StepBegin(revisions.StepRelease)
+func (tp *editableRecording) withoutReplacement() {
+	step := tp.StepBegin(revisions.StepReleasePod)
 	known := map[string]bool{}
 	for _, i := range tp.indexes(workload.Pods, func(*series.View) bool { return true }) {
 		if i < step {
@@ -390,7 +390,7 @@ func (tp *tape) withoutReplacement() {
 }
 
 // deletion returns the index of the event that deletes a version's ReplicaSet.
-func (tp *tape) deletion(version string) int {
+func (tp *editableRecording) deletion(version string) int {
 	return tp.Find(workload.ReplicaSets, 0, func(o *recording.Object, v *series.View) bool {
 		return o.Change == recording.Deleted && of(version)(v)
 	})
@@ -398,7 +398,7 @@ func (tp *tape) deletion(version string) int {
 
 // deletePodBeforeReplicaSet gives a pod's deletion a lower resourceVersion than its ReplicaSet's
 // deletion.
-func (tp *tape) vanishBefore(version string) {
+func (tp *editableRecording) deletePodBeforeReplicaSet(version string) {
 	rv := tp.Facts[tp.deletion(version)].Object.RV
 	i := tp.Find(workload.Pods, 0, func(o *recording.Object, v *series.View) bool {
 		return v.Metadata.Labels[driver.VersionLabel] == version && v.Metadata.DeletionTimestamp != ""
@@ -407,7 +407,7 @@ func (tp *tape) vanishBefore(version string) {
 }
 
 // dropPodDeletion drops the deletion of one pod.
-func (tp *tape) outlive() {
+func (tp *editableRecording) dropPodDeletion() {
 	tp.Drop(tp.Find(workload.Pods, 0, func(o *recording.Object, v *series.View) bool {
 		return o.Change == recording.Deleted && v.Metadata.Labels[driver.VersionLabel] == workload.V2
 	}))
@@ -415,7 +415,7 @@ func (tp *tape) outlive() {
 
 // deletePodAfterReplicaSet gives a pod's deletion a higher resourceVersion than its ReplicaSet's
 // deletion.
-func (tp *tape) outliveFor(version string) {
+func (tp *editableRecording) deletePodAfterReplicaSet(version string) {
 	rv := tp.Facts[tp.deletion(version)].Object.RV
 	i := tp.Find(workload.Pods, 0, func(o *recording.Object, v *series.View) bool {
 		return o.Change == recording.Deleted && v.Metadata.Labels[driver.VersionLabel] == version
@@ -425,7 +425,7 @@ func (tp *tape) outliveFor(version string) {
 
 // deleteDeploymentFirst gives the Deployment's deletion a lower resourceVersion than a ReplicaSet's
 // deletion.
-func (tp *tape) deploymentFirst() {
+func (tp *editableRecording) deleteDeploymentFirst() {
 	rv := tp.Facts[tp.deletion(workload.V2)].Object.RV
 	i := tp.Find(workload.Deployments, 0, func(o *recording.Object, _ *series.View) bool { return o.Change == recording.Deleted })
 	tp.Facts[i].Object.RV = rv - 1
@@ -434,19 +434,19 @@ func (tp *tape) deploymentFirst() {
 	})
 }
 
-func (tp *tape) unhold(resource string) {
+func (tp *editableRecording) unhold(resource string) {
 	tp.each(resource, func(v *series.View) bool { return len(v.Metadata.Finalizers) > 0 }, func(i int) {
 		tp.Set(i, []any{}, "metadata", "finalizers")
 	})
 }
 
 // addPodDuringDeletion adds a pod while its owners are being deleted.
-func (tp *tape) anotherPod() { tp.addPod(revisions.StepDelete) }
+func (tp *editableRecording) addPodDuringDeletion() { tp.addPod(revisions.StepDelete) }
 
 // addPodAfterRecreation adds a pod after the Deployment was created again.
-func (tp *tape) podLater() { tp.addPod(workload.StepAsk) }
+func (tp *editableRecording) addPodAfterRecreation() { tp.addPod(workload.StepLivenessCheck) }
 
-func (tp *tape) addPod(step string) {
+func (tp *editableRecording) addPod(step string) {
 	i := tp.lastBefore(workload.Pods, step, func(v *series.View) bool {
 		return v.Metadata.Labels[driver.VersionLabel] == workload.V2 && v.Metadata.DeletionTimestamp == ""
 	})
@@ -456,15 +456,15 @@ func (tp *tape) addPod(step string) {
 	tp.Facts[n].T++
 }
 
-func (tp *tape) ownSets() {
+func (tp *editableRecording) ownSets() {
 	tp.each(workload.ReplicaSets, func(*series.View) bool { return true }, func(i int) {
 		tp.Set(i, owner("Deployment"), "metadata", "ownerReferences")
 	})
 }
 
 // keepOrphaned leaves the ReplicaSets without an owner after the Deployment was created again.
-func (tp *tape) refuse() {
-	step := tp.StepBegin(workload.StepAsk)
+func (tp *editableRecording) keepOrphaned() {
+	step := tp.StepBegin(workload.StepLivenessCheck)
 	tp.each(workload.ReplicaSets, func(*series.View) bool { return true }, func(i int) {
 		if i > step {
 			tp.Set(i, []any{}, "metadata", "ownerReferences")
@@ -472,8 +472,8 @@ func (tp *tape) refuse() {
 	})
 }
 
-func (tp *tape) numberLater(number string) {
-	step := tp.StepBegin(workload.StepAsk)
+func (tp *editableRecording) numberLater(number string) {
+	step := tp.StepBegin(workload.StepLivenessCheck)
 	tp.each(workload.ReplicaSets, of(workload.V2), func(i int) {
 		if i > step {
 			tp.Set(i, number, "metadata", "annotations", revisionAnnotation)

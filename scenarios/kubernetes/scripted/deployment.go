@@ -17,33 +17,33 @@ import (
 )
 
 // DeploymentScenario runs a user-defined script on a Deployment.
-type Deployment struct{ base }
+type DeploymentScenario struct{ base }
 
-func (Deployment) Name() string { return "deployment" }
+func (DeploymentScenario) Name() string { return "deployment" }
 
-func (Deployment) Summary() string {
+func (DeploymentScenario) Summary() string {
 	return "any script on any Deployment: updates that fail, roll backs and scaling, in the order that you give"
 }
 
-func (Deployment) Defaults() any {
-	return &deploymentParams{workload.DefaultDeployment(10), defaultPlot(BadUpdate, "scale 15", RollBack)}
+func (DeploymentScenario) Defaults() any {
+	return &deploymentParams{workload.DefaultDeployment(10), defaultScriptParams(MoveBadUpdate, "scale 15", MoveRollBack)}
 }
 
 type deploymentParams struct {
-	workload.Deployment
-	Plot
+	workload.DeploymentParams
+	ScriptParams
 }
 
 func (p *deploymentParams) size() (int, time.Duration) {
 	return p.Replicas, p.Linger.Std() + time.Duration(p.MinReadySeconds)*time.Second
 }
 
-func (p *deploymentParams) model(versions map[string]string) (model, error) {
+func (p *deploymentParams) model(versions map[string]string) (workloadModel, error) {
 	if err := p.Check(); err != nil {
 		return nil, err
 	}
 	rules, _ := deployment.RulesFor(scenario.ControllerManagerVersion(versions))
-	m := deploymentModel{deployment.NewMachine(p.Spec()), rules, p}
+	m := deploymentModel{deployment.NewMachine(p.ModelSpec()), rules, p}
 	m.Deploy(workload.V1)
 	return m, nil
 }
@@ -54,28 +54,30 @@ type deploymentModel struct {
 	params *deploymentParams
 }
 
-func (deploymentModel) verbs() []string { return []string{Update, BadUpdate, RollBack, Break, Scale} }
+func (deploymentModel) verbs() []string {
+	return []string{MoveUpdate, MoveBadUpdate, MoveRollBack, MoveBreak, MoveScale}
+}
 
 func (d deploymentModel) do(m move, version string) error {
 	switch m.verb {
-	case Scale:
+	case MoveScale:
 		d.Scale(m.n)
-		return checkSize(m.n, workload.MostReplicas*3/2) // a search may scale up by half
-	case Break:
-		d.Limit(version, 0)
+		return checkSize(m.n, workload.MaxReplicas*3/2) // a search may scale up by half
+	case MoveBreak:
+		d.LimitAvailable(version, 0)
 	default:
 		d.Deploy(version)
 	}
 	return nil
 }
 
-func (d deploymentModel) settle(good []string) (out dip) {
+func (d deploymentModel) settle(good []string) (out lowPoint) {
 	limit := func(version string) {
-		most := d.pods(version).ready
+		upper := d.pods(version).ready
 		if slices.Contains(good, version) {
-			most = deployment.All
+			upper = deployment.NoLimit
 		}
-		d.Limit(version, most)
+		d.LimitAvailable(version, upper)
 	}
 	limit(d.Spec().Template)
 	for _, set := range d.View().Sets {
@@ -87,23 +89,23 @@ func (d deploymentModel) settle(good []string) (out dip) {
 	before := trace.Start
 	for _, row := range trace.Rows {
 		if row.Available < before.Available {
-			out = out.or(dip{row.Available, d.rules.Basis(row.Writes[len(row.Writes)-1].Why)})
+			out = out.lowest(lowPoint{row.Available, d.rules.Basis(row.Writes[len(row.Writes)-1].Why)})
 		}
 		before = row
 	}
 	return out
 }
 
-func (d deploymentModel) pods(version string) count {
+func (d deploymentModel) pods(version string) podCount {
 	set, _ := d.ReplicaSet(version)
-	return count{set.Available, set.Pods}
+	return podCount{set.Available, set.Pods}
 }
 
-func (d deploymentModel) floor() int {
-	now := d.params.Deployment
+func (d deploymentModel) minReady() int {
+	now := d.params.DeploymentParams
 	now.Replicas = d.Spec().Replicas
-	least, _ := now.Fences()
-	return least
+	lower, _ := now.PodBounds()
+	return lower
 }
 
 func (d deploymentModel) pending() (bool, sourceref.Basis) {
@@ -117,7 +119,7 @@ func (d deploymentModel) pending() (bool, sourceref.Basis) {
 	return rule != deployment.RuleComplete, d.rules.Basis(rule)
 }
 
-func (d deploymentModel) form() string {
+func (d deploymentModel) stateKey() string {
 	out := fmt.Sprintln(d.Spec().Replicas)
 	for _, s := range d.View().Sets {
 		if s.Replicas > 0 {
@@ -127,26 +129,26 @@ func (d deploymentModel) form() string {
 	return out
 }
 
-func (deploymentModel) more() []move { return nil }
+func (deploymentModel) extraMoves() []move { return nil }
 
-func (d deploymentModel) key(in scenario.Input, c *course, all series.Window) judge.Prediction {
-	k := workload.NewKey(d.params.Deployment, in, c.versions...)
-	out := k.Prediction()
-	out.Claims = append(out.Claims, k.Moves(all, 0))
+func (d deploymentModel) basePrediction(in scenario.Input, c *simulation, all series.Window) judge.Prediction {
+	k := workload.NewClaimBuilder(d.params.DeploymentParams, in, c.versions...)
+	out := k.BasePrediction()
+	out.Claims = append(out.Claims, k.ScalingStepsClaim(all, 0))
 	return out
 }
 
-func (p *deploymentParams) actor(st *driver.Stage) actor {
-	kept := p.Deployment
+func (p *deploymentParams) actor(st *driver.Driver) actor {
+	kept := p.DeploymentParams
 	// Keep all old ReplicaSets, as the model does. The scenario "revisions" tests their cleanup.
 	kept.RevisionHistoryLimit = max(kept.RevisionHistoryLimit, len(p.Script))
-	return deploymentActor{&workload.Script{Deployment: kept, Stage: st}}
+	return deploymentActor{&workload.DeploymentScript{Deployment: kept, Driver: st}}
 }
 
-type deploymentActor struct{ *workload.Script }
+type deploymentActor struct{ *workload.DeploymentScript }
 
-func (a deploymentActor) do(ctx context.Context, l leg) error {
-	if l.verb == Scale {
+func (a deploymentActor) do(ctx context.Context, l phase) error {
+	if l.verb == MoveScale {
 		return a.Scale(ctx, l.n)
 	}
 	return a.Apply(ctx, l.template)

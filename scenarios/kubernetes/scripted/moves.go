@@ -13,17 +13,17 @@ import (
 
 // The moves that a script can contain. Those that end in N take a number.
 const (
-	Update    = "update"
-	BadUpdate = "bad update" // update to a version whose pods never become ready
-	RollBack  = "roll back"  // return to the previous template
-	Break     = "break"      // make the current version's pods permanently unready
-	Scale     = "scale N"
-	Partition = "partition N"
-	Delete    = "delete N" // delete the pod at an ordinal
+	MoveUpdate    = "update"
+	MoveBadUpdate = "bad update" // update to a version whose pods never become ready
+	MoveRollBack  = "roll back"  // return to the previous template
+	MoveBreak     = "break"      // make the current version's pods permanently unready
+	MoveScale     = "scale N"
+	MovePartition = "partition N"
+	MoveDelete    = "delete N" // delete the pod at an ordinal
 )
 
 // SearchMovesHelp lists the moves that a search tries, for display to users.
-const Vocabulary = "update, bad update, roll back, break, scale, and of a StatefulSet also partition and delete"
+const SearchMovesHelp = "update, bad update, roll back, break, scale, and of a StatefulSet also partition and delete"
 
 type move struct {
 	verb string

@@ -14,87 +14,87 @@ import (
 // Guards describes the outage and shortfall guards.
 func (base) Guards() map[string]string {
 	return map[string]string{
-		workload.Gap:   workload.GapSentence,
-		workload.Short: "ready pods that are missing below replicas - unavailable, at the fewest replicas of the script; by default none",
+		workload.OutageGuard: workload.OutageDescription,
+		workload.Shortfall:   "ready pods that are missing below replicas - unavailable, at the fewest replicas of the script; by default none",
 	}
 }
 
 // Predict simulates the script on the model.
 func (b base) Predict(in scenario.Input) (judge.Prediction, error) {
-	c, err := courseOf(in.Params, in.Versions)
+	c, err := simulate(in.Params, in.Versions)
 	if err != nil {
 		return judge.Prediction{}, err
 	}
-	all := series.Window{From: c.legs[0].steps(0).From, To: workload.StepQuiet}
-	out := c.key(in, c, all)
-	floor, least := c.start.floor, c.start.rest.ready()
-	for i, l := range c.legs {
+	all := series.Window{From: c.phases[0].steps(0).From, To: workload.StepQuiet}
+	out := c.basePrediction(in, c, all)
+	floor, lower := c.start.minReady, c.start.settled.ready()
+	for i, l := range c.phases {
 		out.Claims = append(out.Claims, l.claims(i)...)
-		floor, least = min(floor, l.floor), min(least, l.least())
+		floor, lower = min(floor, l.minReady), min(lower, l.lowestReady())
 	}
-	out.Claims = append(out.Claims, workload.QuietClaim(pods{want: c.census()}.Series(), in.Params.(subject).plot().Quiet.Std()))
-	out.Definitions = append(out.Definitions, workload.GapDefinition(), series.Definition{
-		Name: workload.Short, Unit: "pods", Doc: "ready pods that are missing below the lower fence",
+	out.Claims = append(out.Claims, workload.QuietClaim(podCountsCheck{want: c.podCounts()}.Series(), in.Params.(scenarioParams).scriptParams().Quiet.Std()))
+	out.Definitions = append(out.Definitions, workload.OutageDefinition(), series.Definition{
+		Name: workload.Shortfall, Unit: "pods", Doc: "ready pods that are missing below the lower fence",
 		Derive: &series.Derived{Inputs: []string{workload.Ready}, Value: func(in []float64) float64 { return max(0, float64(floor)-in[0]) }},
 	})
 	guard := func(id string, worst int) judge.Guard {
 		return judge.Guard{ID: id, Sentence: b.Guards()[id], Basis: []string{"the ready pods of all versions"}, Series: id,
 			Limit: judge.LimitOf(in.Guards, id, 0), Expected: new(float64(max(0, worst))), Window: all}
 	}
-	out.Guards = []judge.Guard{guard(workload.Gap, 1-least), guard(workload.Short, floor-least)}
-	if last := c.back(0); last.stuck() {
-		out.Notes = append(out.Notes, "stuck: "+last.stays())
+	out.Guards = []judge.Guard{guard(workload.OutageGuard, 1-lower), guard(workload.Shortfall, floor-lower)}
+	if last := c.phaseFromEnd(0); last.isStuck() {
+		out.Notes = append(out.Notes, "stuck: "+last.describeStuck())
 	}
 	out.Chart = c.chart(all)
 	return out, nil
 }
 
 // lowestReady returns the lowest number of ready pods during the phase.
-func (l leg) least() int {
-	n := min(l.answer.ready(), l.rest.ready())
-	if l.dip.by.Line > 0 {
-		return min(n, l.dip.ready)
+func (l phase) lowestReady() int {
+	n := min(l.afterMove.ready(), l.settled.ready())
+	if l.lowPoint.source.Line > 0 {
+		return min(n, l.lowPoint.ready)
 	}
 	return n
 }
 
-func (l leg) claims(i int) []judge.Claim {
+func (l phase) claims(i int) []judge.Claim {
 	id, steps := strings.ReplaceAll(l.steps(i).From, " ", "-"), l.steps(i)
-	basis := []string{l.decided.String()}
+	basis := []string{l.source.String()}
 	return []judge.Claim{
 		{ID: id + "-answer", Sentence: "ready and existing pods when the controller has answered the move, before any becomes ready",
-			Basis: basis, Check: pods{l.answer, series.Window{From: steps.From, To: steps.From}}},
-		{ID: id + "-rest", Sentence: "ready and existing pods when all are ready that can be", Basis: basis, Check: pods{l.rest, steps}},
+			Basis: basis, Check: podCountsCheck{l.afterMove, series.Window{From: steps.From, To: steps.From}}},
+		{ID: id + "-rest", Sentence: "ready and existing pods when all are ready that can be", Basis: basis, Check: podCountsCheck{l.settled, steps}},
 	}
 }
 
-func (c *course) chart(all series.Window) judge.Chart {
+func (c *simulation) chart(all series.Window) judge.Chart {
 	ready, live := judge.Panel{Title: "ready", Unit: "pods"}, judge.Panel{Title: "pods that exist", Unit: "pods"}
 	for _, v := range c.versions {
 		ready.Lines = append(ready.Lines, judge.Line{Series: workload.ReadyOf(v), Label: v})
-		live.Lines = append(live.Lines, judge.Line{Series: workload.LiveOf(v), Label: v})
+		live.Lines = append(live.Lines, judge.Line{Series: workload.NonTerminatingOf(v), Label: v})
 	}
 	ready.Lines = append(ready.Lines, judge.Line{Series: workload.Ready, Label: "total"})
 	return judge.Chart{Window: all, Panels: []judge.Panel{ready, live}}
 }
 
 // podCountsCheck checks the ready and existing pods of each version at the end of a window.
-type pods struct {
-	want   census
+type podCountsCheck struct {
+	want   podCounts
 	window series.Window
 }
 
-func (p pods) Predicted() string { return p.want.String() }
+func (p podCountsCheck) Predicted() string { return p.want.String() }
 
-func (p pods) Series() (out []string) {
+func (p podCountsCheck) Series() (out []string) {
 	for i := range p.want {
-		out = append(out, workload.ReadyOf(version(i)), workload.LiveOf(version(i)))
+		out = append(out, workload.ReadyOf(version(i)), workload.NonTerminatingOf(version(i)))
 	}
 	return out
 }
 
-func (p pods) Eval(set *series.Set) (out judge.Finding, err error) {
-	got := make(census, len(p.want))
+func (p podCountsCheck) Eval(set *series.Set) (out judge.Finding, err error) {
+	got := make(podCounts, len(p.want))
 	for i, name := range p.Series() {
 		want, into := p.want[i/2].ready, &got[i/2].ready
 		if i%2 == 1 {

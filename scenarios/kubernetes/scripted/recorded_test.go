@@ -11,24 +11,24 @@ import (
 
 const short, stuck = "testdata/deployment-short", "testdata/statefulset-stuck"
 
-func TestWhatASearchFoundIsReal(t *testing.T) {
+func TestRecordingsConfirmSearchResults(t *testing.T) {
 	t.Parallel()
-	enginetest.Pass(t, short, stuck, "testdata/statefulset-gap", "testdata/statefulset-short")
+	enginetest.AssertPass(t, short, stuck, "testdata/statefulset-gap", "testdata/statefulset-short")
 }
 
-func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
+func TestTamperedRecordingsBreakClaims(t *testing.T) {
 	t.Parallel()
-	podsStand := func(from string) func(*enginetest.Tape) {
-		return func(tp *enginetest.Tape) {
+	podsStand := func(from string) func(*enginetest.Recording) {
+		return func(tp *enginetest.Recording) {
 			begin := tp.StepBegin(from)
-			tp.Keep(func(i int, f *recording.Fact) bool {
+			tp.Keep(func(i int, f *recording.Record) bool {
 				return i < begin || f.Object == nil || f.Object.Resource != workload.Pods
 			})
 		}
 	}
-	enginetest.AlterBreaks(t, "the scaling takes no pod", short, podsStand("5 scale 10"), "5-scale-10-answer")
-	enginetest.AlterBreaks(t, "the good pod is there", stuck, podsStand("1 bad update"), "2-roll-back-rest")
-	enginetest.AlterBreaks(t, "another surge", short, func(tp *enginetest.Tape) {
+	enginetest.AssertTamperingBreaks(t, "the scaling takes no pod", short, podsStand("5 scale 10"), "5-scale-10-answer")
+	enginetest.AssertTamperingBreaks(t, "the good pod is there", stuck, podsStand("1 bad update"), "2-roll-back-rest")
+	enginetest.AssertTamperingBreaks(t, "another surge", short, func(tp *enginetest.Recording) {
 		tp.Set(tp.Find(workload.ReplicaSets, 0, func(_ *recording.Object, v *series.View) bool { return *v.Spec.Replicas == 5 }), 9, "spec", "replicas")
 	}, "moves")
 }

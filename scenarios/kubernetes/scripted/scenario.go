@@ -11,54 +11,54 @@ import (
 )
 
 // ScriptParams holds the script and its timing.
-type Plot struct {
+type ScriptParams struct {
 	Script  []string          `json:"script" asked:"yes" doc:"moves, each when the controller rests: update, bad update, roll back, break, scale N; of a StatefulSet also partition N, delete N"`
 	Startup scenario.Duration `json:"startup" doc:"how long a pod runs at least before it is ready"`
 	Quiet   scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
 }
 
-func defaultPlot(script ...string) Plot {
-	return Plot{Script: script, Startup: scenario.Duration(500 * time.Millisecond), Quiet: workload.Quiet}
+func defaultScriptParams(script ...string) ScriptParams {
+	return ScriptParams{Script: script, Startup: scenario.Duration(500 * time.Millisecond), Quiet: workload.DefaultQuietPeriod}
 }
 
-func (p *Plot) plot() *Plot { return p }
+func (p *ScriptParams) scriptParams() *ScriptParams { return p }
 
 // scenarioParams is implemented by the parameters of both scenarios.
-type subject interface {
-	plot() *Plot
+type scenarioParams interface {
+	scriptParams() *ScriptParams
 	// size returns the initial replica count, and the time to replace a pod excluding its startup.
 	size() (replicas int, pod time.Duration)
-	model(versions map[string]string) (model, error)
-	actor(st *driver.Stage) actor
+	model(versions map[string]string) (workloadModel, error)
+	actor(st *driver.Driver) actor
 }
 
-const mostMoves = 20
+const maxMoves = 20
 
 // simulate runs the script on the model. An error names the invalid parameter or move.
-func courseOf(params any, versions map[string]string) (*course, error) {
-	s := params.(subject)
-	if n := len(s.plot().Script); n == 0 || n > mostMoves {
-		return nil, scenario.Refuse("script", "%d moves, expected 1 to %d", n, mostMoves)
+func simulate(params any, versions map[string]string) (*simulation, error) {
+	s := params.(scenarioParams)
+	if n := len(s.scriptParams().Script); n == 0 || n > maxMoves {
+		return nil, scenario.NewFieldError("script", "%d moves, expected 1 to %d", n, maxMoves)
 	}
-	return played(s, versions, s.plot().Script)
+	return simulateScript(s, versions, s.scriptParams().Script)
 }
 
-func played(s subject, versions map[string]string, script []string) (*course, error) {
+func simulateScript(s scenarioParams, versions map[string]string, script []string) (*simulation, error) {
 	if n, _ := s.size(); n == 0 {
-		return nil, scenario.Refuse("replicas", "nothing happens to no pods, expected 1 or more")
+		return nil, scenario.NewFieldError("replicas", "nothing happens to no pods, expected 1 or more")
 	}
 	m, err := s.model(versions)
 	if err != nil {
 		return nil, err
 	}
-	c := begin(m)
+	c := newSimulation(m)
 	for i, text := range script {
 		next, err := parse(text, m.verbs())
 		if err == nil {
-			err = c.play(next)
+			err = c.applyMove(next)
 		}
 		if err != nil {
-			return nil, scenario.Refuse(fmt.Sprintf("script[%d]", i), "%v", err)
+			return nil, scenario.NewFieldError(fmt.Sprintf("script[%d]", i), "%v", err)
 		}
 	}
 	return c, nil
@@ -72,18 +72,20 @@ func (base) Needs(any) cluster.Capabilities { return cluster.Capabilities{cluste
 func (base) Components(cluster.Capabilities) []string { return nil }
 
 func (base) Check(params any, versions map[string]string) error {
-	_, err := courseOf(params, versions)
+	_, err := simulate(params, versions)
 	return err
 }
 
 // Exclusive reports whether the workload is large enough to need a dedicated cluster.
-func (base) Exclusive(params any) bool { return workload.Crowd(greatest(params.(subject))) }
+func (base) Exclusive(params any) bool {
+	return workload.NeedsDedicatedCluster(maxReplicas(params.(scenarioParams)))
+}
 
 // maxReplicas returns the largest replica count that the script reaches.
-func greatest(s subject) int {
+func maxReplicas(s scenarioParams) int {
 	n, _ := s.size()
-	for _, text := range s.plot().Script {
-		if m, err := parse(text, []string{Scale}); err == nil {
+	for _, text := range s.scriptParams().Script {
+		if m, err := parse(text, []string{MoveScale}); err == nil {
 			n = max(n, m.n)
 		}
 	}
@@ -91,9 +93,9 @@ func greatest(s subject) int {
 }
 
 // ExpectedDuration assumes that each move replaces the pods in four batches.
-func (base) Expected(params any) time.Duration {
-	s := params.(subject)
+func (base) ExpectedDuration(params any) time.Duration {
+	s := params.(scenarioParams)
 	_, pod := s.size()
-	p := s.plot()
-	return 3*time.Second + p.Quiet.Std() + time.Duration(len(p.Script))*(3*time.Second+4*(pod+p.Startup.Std())+workload.PodTime(greatest(s)))
+	p := s.scriptParams()
+	return 3*time.Second + p.Quiet.Std() + time.Duration(len(p.Script))*(3*time.Second+4*(pod+p.Startup.Std())+workload.EstimatePodTime(maxReplicas(s)))
 }

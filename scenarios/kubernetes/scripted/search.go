@@ -16,14 +16,14 @@ import (
 const (
 	// FaultStuck means that the desired template is healthy, but the controller never completes its
 	// rollout.
-	Stuck = "stuck"
+	FaultStuck = "stuck"
 	// FaultDiverged means that two Kubernetes releases end up with different pod counts.
-	Otherwise = "otherwise"
+	FaultDiverged = "otherwise"
 )
 
 // DefaultSearchLimits returns the faults that a search looks for by default, with their limits.
-func Usual() map[string]float64 {
-	return map[string]float64{workload.Gap: 0, workload.Short: 0, Stuck: 0}
+func DefaultSearchLimits() map[string]float64 {
+	return map[string]float64{workload.OutageGuard: 0, workload.Shortfall: 0, FaultStuck: 0}
 }
 
 // A Search looks for scripts that cause faults. Params must be validated parameters of either
@@ -36,44 +36,44 @@ type Search struct {
 
 // FaultKind identifies a fault by its type, the move that triggers it, and the responsible source
 // location.
-type Kind struct {
+type FaultKind struct {
 	What, verb string
 	By         sourceref.Basis
 }
 
 // Run tries all scripts with up to the given number of moves, or stops when ctx ends.
-func (s Search) Run(ctx context.Context, moves int) explore.Result[string, Kind] {
+func (s Search) Run(ctx context.Context, moves int) explore.Result[string, FaultKind] {
 	// A state is stored as the script that leads to it, since scripts are short and fast to
 	// simulate again.
 	type state struct {
 		script []string
 		form   string
 	}
-	space := explore.Space[state, string, Kind]{
-		Room: 200_000,
-		Form: func(to []byte, at state) []byte { return append(to, at.form...) },
-		Next: func(from state, _ func(Kind) bool) (out []explore.Step[state, string, Kind]) {
-			for _, m := range s.moves(s.play(from.script)[0]) {
+	space := explore.Space[state, string, FaultKind]{
+		MaxFrontier: 200_000,
+		AppendKey:   func(to []byte, at state) []byte { return append(to, at.form...) },
+		Next: func(from state, _ func(FaultKind) bool) (out []explore.Transition[state, string, FaultKind]) {
+			for _, m := range s.moves(s.simulateReleases(from.script)[0]) {
 				script := append(slices.Clone(from.script), m.String())
-				if on := s.play(script); on != nil {
-					out = append(out, explore.Step[state, string, Kind]{Move: m.String(), To: state{script, form(on)}, Found: s.faults(on)})
+				if on := s.simulateReleases(script); on != nil {
+					out = append(out, explore.Transition[state, string, FaultKind]{Move: m.String(), To: state{script, stateKey(on)}, Found: s.faults(on)})
 				}
 			}
 			return out
 		},
 	}
-	return space.Search(ctx, state{form: form(s.play(nil))}, moves)
+	return space.Search(ctx, state{form: stateKey(s.simulateReleases(nil))}, moves)
 }
 
-func (s Search) moves(c *course) []move {
-	n, _ := s.Params.(subject).size()
-	return append([]move{{verb: Update}, {verb: BadUpdate}, {verb: RollBack}, {Scale, n + (n+1)/2}, {Scale, n}, {Scale, n / 2}, {verb: Break}}, c.more()...)
+func (s Search) moves(c *simulation) []move {
+	n, _ := s.Params.(scenarioParams).size()
+	return append([]move{{verb: MoveUpdate}, {verb: MoveBadUpdate}, {verb: MoveRollBack}, {MoveScale, n + (n+1)/2}, {MoveScale, n}, {MoveScale, n / 2}, {verb: MoveBreak}}, c.extraMoves()...)
 }
 
 // simulateReleases simulates the script on each release. It returns nil if a move is impossible.
-func (s Search) play(script []string) (on []*course) {
+func (s Search) simulateReleases(script []string) (on []*simulation) {
 	for _, release := range s.Releases {
-		c, err := played(s.Params.(subject), map[string]string{scenario.Kubernetes: release}, script)
+		c, err := simulateScript(s.Params.(scenarioParams), map[string]string{scenario.Kubernetes: release}, script)
 		if err != nil {
 			return nil
 		}
@@ -86,11 +86,11 @@ var versionName = regexp.MustCompile(`v\d+`)
 
 // stateKey identifies a state for deduplication. It replaces each version name with its rank among
 // the versions still in use and whether it is healthy.
-func form(on []*course) string {
+func stateKey(on []*simulation) string {
 	c := on[0]
 	text := fmt.Sprintln(c.template, c.previous)
 	for _, one := range on {
-		text += one.form()
+		text += one.stateKey()
 	}
 	named := versionName.FindAllString(text, -1)
 	matter := slices.DeleteFunc(slices.Clone(c.versions), func(v string) bool { return !slices.Contains(named, v) })
@@ -100,66 +100,66 @@ func form(on []*course) string {
 }
 
 // faults returns the faults that the last move caused.
-func (s Search) faults(on []*course) []Kind {
+func (s Search) faults(on []*simulation) []FaultKind {
 	old, c := on[0], on[len(on)-1]
-	out := s.wrong(c)
+	out := s.controllerFaults(c)
 	if old == c {
 		return out
 	}
-	before := s.wrong(old)
-	out = slices.DeleteFunc(out, func(k Kind) bool {
-		return k.What == Stuck && old.back(0).stuck() || slices.ContainsFunc(before, func(b Kind) bool { return b.What == k.What })
+	before := s.controllerFaults(old)
+	out = slices.DeleteFunc(out, func(k FaultKind) bool {
+		return k.What == FaultStuck && old.phaseFromEnd(0).isStuck() || slices.ContainsFunc(before, func(b FaultKind) bool { return b.What == k.What })
 	})
-	if l := c.back(0); !slices.Equal(old.back(0).rest, l.rest) && slices.Equal(old.back(1).rest, c.back(1).rest) {
-		out = append(out, Kind{Otherwise, l.verb, l.decided})
+	if l := c.phaseFromEnd(0); !slices.Equal(old.phaseFromEnd(0).settled, l.settled) && slices.Equal(old.phaseFromEnd(1).settled, c.phaseFromEnd(1).settled) {
+		out = append(out, FaultKind{FaultDiverged, l.verb, l.source})
 	}
 	return out
 }
 
 // controllerFaults returns the controller's faults after the last move. Pods that the script itself
 // removes do not count.
-func (s Search) wrong(c *course) (out []Kind) {
-	l := c.back(0)
+func (s Search) controllerFaults(c *simulation) (out []FaultKind) {
+	l := c.phaseFromEnd(0)
 	for _, g := range []struct {
 		id    string
 		floor int
-	}{{workload.Gap, 1}, {workload.Short, l.floor}} {
-		if limit, sought := s.Limits[g.id]; sought && l.dip.by.Line > 0 && float64(g.floor-l.dip.ready) > limit {
-			out = append(out, Kind{What: g.id, By: l.dip.by})
+	}{{workload.OutageGuard, 1}, {workload.Shortfall, l.minReady}} {
+		if limit, sought := s.Limits[g.id]; sought && l.lowPoint.source.Line > 0 && float64(g.floor-l.lowPoint.ready) > limit {
+			out = append(out, FaultKind{What: g.id, By: l.lowPoint.source})
 		}
 	}
-	if _, sought := s.Limits[Stuck]; sought && l.stuck() && !c.back(1).stuck() {
-		out = append(out, Kind{Stuck, l.verb, l.decided})
+	if _, sought := s.Limits[FaultStuck]; sought && l.isStuck() && !c.phaseFromEnd(1).isStuck() {
+		out = append(out, FaultKind{FaultStuck, l.verb, l.source})
 	}
 	return out
 }
 
-func (l leg) stuck() bool { return l.pending && slices.Contains(l.good, l.template) }
+func (l phase) isStuck() bool { return l.pending && slices.Contains(l.good, l.template) }
 
-func (l leg) stays() string {
-	return fmt.Sprintf("%s is wanted and its pods would be ready, but it stays at ready pods %s, for good", l.template, l.rest)
+func (l phase) describeStuck() string {
+	return fmt.Sprintf("%s is wanted and its pods would be ready, but it stays at ready pods %s, for good", l.template, l.settled)
 }
 
 // HasFault reports whether the script causes the given fault.
-func (s Search) Has(what string, script []string) bool {
-	if what != Otherwise { // ignore how the earlier release behaves
+func (s Search) HasFault(what string, script []string) bool {
+	if what != FaultDiverged { // ignore how the earlier release behaves
 		s.Releases = s.Releases[len(s.Releases)-1:]
 	}
-	on := s.play(script)
-	return on != nil && slices.ContainsFunc(s.faults(on), func(k Kind) bool { return k.What == what })
+	on := s.simulateReleases(script)
+	return on != nil && slices.ContainsFunc(s.faults(on), func(k FaultKind) bool { return k.What == what })
 }
 
 // DescribeFault returns a one-sentence description of a fault that the script causes.
-func (s Search) Says(what string, script []string) string {
-	on := s.play(script)
-	l := on[len(on)-1].back(0)
+func (s Search) DescribeFault(what string, script []string) string {
+	on := s.simulateReleases(script)
+	l := on[len(on)-1].phaseFromEnd(0)
 	switch what {
-	case workload.Gap:
+	case workload.OutageGuard:
 		return "the controller takes the last ready pod"
-	case workload.Short:
-		return fmt.Sprintf("the controller leaves %d ready, where the strategy asks for %d; ends with ready pods %s", l.dip.ready, l.floor, l.rest)
-	case Stuck:
-		return l.stays()
+	case workload.Shortfall:
+		return fmt.Sprintf("the controller leaves %d ready, where the strategy asks for %d; ends with ready pods %s", l.lowPoint.ready, l.minReady, l.settled)
+	case FaultStuck:
+		return l.describeStuck()
 	}
-	return fmt.Sprintf("ends with ready pods %s, not %s", l.rest, on[0].back(0).rest)
+	return fmt.Sprintf("ends with ready pods %s, not %s", l.settled, on[0].phaseFromEnd(0).settled)
 }

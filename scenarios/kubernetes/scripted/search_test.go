@@ -27,19 +27,19 @@ func TestTheShortestScriptIsFound(t *testing.T) {
 		of                        scenario.Scenario
 		set, releases, what, want string
 	}{
-		{Deployment{}, `{}`, "v1.34.3", "gap", ""},
-		{Deployment{}, `{}`, "v1.34.3", "short", "bad update, scale 5, scale 15, bad update, scale 10"},
-		{Deployment{}, `{"strategy":"Recreate"}`, "v1.34.3", "gap", "update"},
-		{Deployment{}, `{"strategy":"Recreate"}`, "v1.33.4 v1.34.3", "gap", ""},
-		{StatefulSet{}, `{}`, "v1.34.3", Stuck, "bad update, update"},
-		{StatefulSet{}, `{}`, "v1.34.3", "gap", "bad update, scale 1"},
-		{StatefulSet{}, parallel, "v1.34.3", Stuck, ""},
-		{StatefulSet{}, parallel, "v1.34.3 v1.35.0", Stuck, "bad update, update"},
-		{StatefulSet{}, `{"policy":"Parallel","replicas":6,"maxUnavailable":2}`, "v1.34.3 v1.35.0", Stuck, "bad update, update"},
-		{StatefulSet{}, parallel, "v1.34.3 v1.35.4", Otherwise, ""},
+		{DeploymentScenario{}, `{}`, "v1.34.3", "gap", ""},
+		{DeploymentScenario{}, `{}`, "v1.34.3", "short", "bad update, scale 5, scale 15, bad update, scale 10"},
+		{DeploymentScenario{}, `{"strategy":"Recreate"}`, "v1.34.3", "gap", "update"},
+		{DeploymentScenario{}, `{"strategy":"Recreate"}`, "v1.33.4 v1.34.3", "gap", ""},
+		{StatefulSetScenario{}, `{}`, "v1.34.3", FaultStuck, "bad update, update"},
+		{StatefulSetScenario{}, `{}`, "v1.34.3", "gap", "bad update, scale 1"},
+		{StatefulSetScenario{}, parallel, "v1.34.3", FaultStuck, ""},
+		{StatefulSetScenario{}, parallel, "v1.34.3 v1.35.0", FaultStuck, "bad update, update"},
+		{StatefulSetScenario{}, `{"policy":"Parallel","replicas":6,"maxUnavailable":2}`, "v1.34.3 v1.35.0", FaultStuck, "bad update, update"},
+		{StatefulSetScenario{}, parallel, "v1.34.3 v1.35.4", FaultDiverged, ""},
 	} {
 		got := ""
-		for _, f := range (Search{paramsOf(t, c.of, c.set), strings.Fields(c.releases), Usual()}).Run(t.Context(), 5).Found {
+		for _, f := range (Search{paramsOf(t, c.of, c.set), strings.Fields(c.releases), DefaultSearchLimits()}).Run(t.Context(), 5).Found {
 			if f.What.What == c.what && got == "" {
 				got = strings.Join(f.Moves, ", ")
 			}
@@ -52,26 +52,26 @@ func TestTheShortestScriptIsFound(t *testing.T) {
 
 // The search skips scripts that lead to a known state. Trying all scripts must find no other faults
 // and no shorter scripts.
-func TestLeavingScriptsOutLosesNothing(t *testing.T) {
+func TestDeduplicationLosesNoFault(t *testing.T) {
 	t.Parallel()
 	moves := 3
-	if tier.Wide.Wanted() {
+	if tier.Wide.Enabled() {
 		moves++
 	}
 	for _, params := range []any{
-		paramsOf(t, Deployment{}, `{"replicas":3,"maxSurge":"100%","maxUnavailable":0}`),
-		paramsOf(t, StatefulSet{}, `{"partition":1}`),
-		paramsOf(t, StatefulSet{}, `{"policy":"Parallel"}`),
+		paramsOf(t, DeploymentScenario{}, `{"replicas":3,"maxSurge":"100%","maxUnavailable":0}`),
+		paramsOf(t, StatefulSetScenario{}, `{"partition":1}`),
+		paramsOf(t, StatefulSetScenario{}, `{"policy":"Parallel"}`),
 	} {
-		s := Search{params, []string{"v1.34.3"}, Usual()}
-		all, forms := map[Kind]int{}, map[string]bool{}
+		s := Search{params, []string{"v1.34.3"}, DefaultSearchLimits()}
+		all, forms := map[FaultKind]int{}, map[string]bool{}
 		var walk func(script []string)
 		walk = func(script []string) {
-			on := s.play(script)
+			on := s.simulateReleases(script)
 			if on == nil {
 				return
 			}
-			forms[form(on)] = true
+			forms[stateKey(on)] = true
 			for _, k := range s.faults(on) {
 				if all[k] == 0 || len(script) < all[k] {
 					all[k] = len(script)
@@ -84,7 +84,7 @@ func TestLeavingScriptsOutLosesNothing(t *testing.T) {
 			}
 		}
 		walk(nil)
-		result, got := s.Run(t.Context(), moves), map[Kind]int{}
+		result, got := s.Run(t.Context(), moves), map[FaultKind]int{}
 		for _, f := range result.Found {
 			got[f.What] = len(f.Moves)
 		}
@@ -94,20 +94,20 @@ func TestLeavingScriptsOutLosesNothing(t *testing.T) {
 	}
 }
 
-func TestMovesThatCannotBeAreNamed(t *testing.T) {
+func TestInvalidMovesAreReported(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		of           scenario.Scenario
 		script, want string
 	}{
-		{Deployment{}, ``, "0 moves, expected 1 to 20"},
-		{Deployment{}, `"update","rollback"`, `script[1]: unknown move "rollback", did you mean "roll back"`},
-		{Deployment{}, `"roll back"`, "no update to roll back"},
-		{Deployment{}, `"delete 1"`, "unknown move"},
-		{Deployment{}, `"scale N"`, "expected a number"},
-		{Deployment{}, `"scale 0"`, "expected 1 to 3000 replicas"},
-		{StatefulSet{}, `"delete 3"`, "no pod at ordinal 3"},
-		{StatefulSet{}, `"bad update","break"`, "v2 has no ready pod"},
+		{DeploymentScenario{}, ``, "0 moves, expected 1 to 20"},
+		{DeploymentScenario{}, `"update","rollback"`, `script[1]: unknown move "rollback", did you mean "roll back"`},
+		{DeploymentScenario{}, `"roll back"`, "no update to roll back"},
+		{DeploymentScenario{}, `"delete 1"`, "unknown move"},
+		{DeploymentScenario{}, `"scale N"`, "expected a number"},
+		{DeploymentScenario{}, `"scale 0"`, "expected 1 to 3000 replicas"},
+		{StatefulSetScenario{}, `"delete 3"`, "no pod at ordinal 3"},
+		{StatefulSetScenario{}, `"bad update","break"`, "v2 has no ready pod"},
 	} {
 		if err := c.of.Check(paramsOf(t, c.of, `{"script":[`+c.script+`]}`), nil); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", c.script, err, c.want)

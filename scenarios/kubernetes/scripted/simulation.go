@@ -14,48 +14,48 @@ import (
 )
 
 // workloadModel simulates a workload and its controller.
-type model interface {
+type workloadModel interface {
 	verbs() []string
 	// do applies a move. The version is that of the pod template after the move.
 	do(m move, version string) error
 	// settle runs the controller until it is idle. Only pods of the good versions become ready.
-	settle(good []string) dip
-	pods(version string) count
+	settle(good []string) lowPoint
+	pods(version string) podCount
 	// minReady returns the number of pods that the update strategy must keep ready.
-	floor() int
+	minReady() int
 	// pending reports whether the workload has not reached its spec, and returns the controller
 	// source location that decides this.
 	pending() (bool, sourceref.Basis)
 	// stateKey encodes all state that affects future behaviour. extraMoves returns the search moves
 	// that apply only to this kind of workload.
-	form() string
-	more() []move
+	stateKey() string
+	extraMoves() []move
 	// basePrediction returns the pod series and the claims that hold for any script.
-	key(in scenario.Input, c *course, all series.Window) judge.Prediction
+	basePrediction(in scenario.Input, c *simulation, all series.Window) judge.Prediction
 }
 
 // lowPoint is the lowest number of ready pods after the controller removed some. Its source is
 // empty if the controller removed none.
-type dip struct {
-	ready int
-	by    sourceref.Basis
+type lowPoint struct {
+	ready  int
+	source sourceref.Basis
 }
 
-func (d dip) or(other dip) dip {
-	if other.by.Line > 0 && (d.by.Line == 0 || other.ready < d.ready) {
+func (d lowPoint) lowest(other lowPoint) lowPoint {
+	if other.source.Line > 0 && (d.source.Line == 0 || other.ready < d.ready) {
 		return other
 	}
 	return d
 }
 
-type count struct{ ready, live int }
+type podCount struct{ ready, live int }
 
 // podCounts holds the pod counts of v1, v2 and so on.
-type census []count
+type podCounts []podCount
 
 func version(i int) string { return fmt.Sprintf("v%d", i+1) }
 
-func (c census) String() string {
+func (c podCounts) String() string {
 	var out []string
 	for i, n := range c {
 		if n.live > 0 {
@@ -68,7 +68,7 @@ func (c census) String() string {
 	return strings.Join(out, " ")
 }
 
-func (c census) ready() (n int) {
+func (c podCounts) ready() (n int) {
 	for _, of := range c {
 		n += of.ready
 	}
@@ -78,56 +78,56 @@ func (c census) ready() (n int) {
 // A phase is one move and its consequences. No pod becomes ready until the controller has reacted
 // to the move, as with pods that take seconds to start. This makes the end state of each phase
 // deterministic.
-type leg struct {
+type phase struct {
 	move
 	// template is the desired version, and good lists the versions whose pods become ready.
-	template     string
-	good         []string
-	answer, rest census
-	dip          dip
-	floor        int
-	pending      bool
-	decided      sourceref.Basis
+	template           string
+	good               []string
+	afterMove, settled podCounts
+	lowPoint           lowPoint
+	minReady           int
+	pending            bool
+	source             sourceref.Basis
 }
 
 // A simulation is a script run on a workload model.
-type course struct {
-	model
+type simulation struct {
+	workloadModel
 	versions, good     []string
 	template, previous string
-	start              leg
-	legs               []leg
+	start              phase
+	phases             []phase
 }
 
 // newSimulation returns a simulation in which v1 is fully deployed.
-func begin(m model) *course {
-	c := &course{model: m, versions: []string{workload.V1}, good: []string{workload.V1}, template: workload.V1}
+func newSimulation(m workloadModel) *simulation {
+	c := &simulation{workloadModel: m, versions: []string{workload.V1}, good: []string{workload.V1}, template: workload.V1}
 	c.settle(c.good)
-	c.start = leg{rest: c.census(), floor: c.floor()}
+	c.start = phase{settled: c.podCounts(), minReady: c.minReady()}
 	return c
 }
 
 // phaseFromEnd returns the n-th phase before the last one, or the initial state if there is none.
-func (c *course) back(n int) leg {
-	if n >= len(c.legs) {
+func (c *simulation) phaseFromEnd(n int) phase {
+	if n >= len(c.phases) {
 		return c.start
 	}
-	return c.legs[len(c.legs)-1-n]
+	return c.phases[len(c.phases)-1-n]
 }
 
-func (c *course) play(m move) error {
+func (c *simulation) applyMove(m move) error {
 	switch m.verb {
-	case Update, BadUpdate:
+	case MoveUpdate, MoveBadUpdate:
 		c.template, c.previous = version(len(c.versions)), c.template
-		if c.versions = append(c.versions, c.template); m.verb == Update {
+		if c.versions = append(c.versions, c.template); m.verb == MoveUpdate {
 			c.good = append(c.good, c.template)
 		}
-	case RollBack:
+	case MoveRollBack:
 		if c.previous == "" {
 			return errors.New("there was no update to roll back")
 		}
 		c.template, c.previous = c.previous, c.template
-	case Break:
+	case MoveBreak:
 		if c.pods(c.template).ready == 0 {
 			return fmt.Errorf("%s has no ready pod to break", c.template)
 		}
@@ -136,26 +136,26 @@ func (c *course) play(m move) error {
 	if err := c.do(m, c.template); err != nil {
 		return err
 	}
-	l := leg{move: m, template: c.template, good: slices.Clone(c.good), floor: c.floor(), dip: c.settle(nil)}
-	l.answer = c.census()
-	l.dip = l.dip.or(c.settle(c.good))
-	l.rest = c.census()
-	l.pending, l.decided = c.pending()
-	c.legs = append(c.legs, l)
+	l := phase{move: m, template: c.template, good: slices.Clone(c.good), minReady: c.minReady(), lowPoint: c.settle(nil)}
+	l.afterMove = c.podCounts()
+	l.lowPoint = l.lowPoint.lowest(c.settle(c.good))
+	l.settled = c.podCounts()
+	l.pending, l.source = c.pending()
+	c.phases = append(c.phases, l)
 	return nil
 }
 
-func (c *course) census() census {
-	out := make(census, len(c.versions))
+func (c *simulation) podCounts() podCounts {
+	out := make(podCounts, len(c.versions))
 	for i, v := range c.versions {
 		out[i] = c.pods(v)
 	}
 	return out
 }
 
-func checkSize(n, most int) error {
-	if n < 1 || n > most {
-		return fmt.Errorf("expected 1 to %d replicas, got %d", most, n)
+func checkSize(n, upper int) error {
+	if n < 1 || n > upper {
+		return fmt.Errorf("expected 1 to %d replicas, got %d", upper, n)
 	}
 	return nil
 }

@@ -20,29 +20,29 @@ import (
 )
 
 // StatefulSetScenario runs a user-defined script on a StatefulSet.
-type StatefulSet struct{ base }
+type StatefulSetScenario struct{ base }
 
-func (StatefulSet) Name() string { return "statefulset" }
+func (StatefulSetScenario) Name() string { return "statefulset" }
 
-func (StatefulSet) Summary() string {
+func (StatefulSetScenario) Summary() string {
 	return "any script on any StatefulSet: updates that fail, roll backs, scaling, partitions and deleted pods"
 }
 
-func (StatefulSet) Defaults() any {
-	return &statefulParams{workload.DefaultStatefulSet(3), defaultPlot(BadUpdate, RollBack, "delete 2")}
+func (StatefulSetScenario) Defaults() any {
+	return &statefulParams{workload.DefaultStatefulSet(3), defaultScriptParams(MoveBadUpdate, MoveRollBack, "delete 2")}
 }
 
 // maxOrdinals leaves room to scale up the largest StatefulSet that the parameters allow.
-const mostOrdinals = 100
+const maxOrdinals = 100
 
 type statefulParams struct {
-	workload.StatefulSet
-	Plot
+	workload.StatefulSetParams
+	ScriptParams
 }
 
 func (p *statefulParams) size() (int, time.Duration) { return p.Replicas, p.Linger.Std() }
 
-func (p *statefulParams) model(versions map[string]string) (model, error) {
+func (p *statefulParams) model(versions map[string]string) (workloadModel, error) {
 	rules, spec := p.Model(versions)
 	return statefulModel{statefulset.NewWorld(rules, spec, workload.V1), rules, p}, nil
 }
@@ -54,27 +54,27 @@ type statefulModel struct {
 }
 
 func (statefulModel) verbs() []string {
-	return []string{Update, BadUpdate, RollBack, Break, Scale, Partition, Delete}
+	return []string{MoveUpdate, MoveBadUpdate, MoveRollBack, MoveBreak, MoveScale, MovePartition, MoveDelete}
 }
 
 func (s statefulModel) do(m move, version string) error {
 	switch m.verb {
-	case Scale:
+	case MoveScale:
 		s.Change(func(spec *statefulset.Spec) { spec.Replicas = m.n })
-		return checkSize(m.n, mostOrdinals)
-	case Partition:
+		return checkSize(m.n, maxOrdinals)
+	case MovePartition:
 		s.Change(func(spec *statefulset.Spec) { spec.Partition = m.n })
-		if m.n > mostOrdinals {
-			return fmt.Errorf("expected a partition of 0 to %d, got %d", mostOrdinals, m.n)
+		if m.n > maxOrdinals {
+			return fmt.Errorf("expected a partition of 0 to %d, got %d", maxOrdinals, m.n)
 		}
-	case Delete:
-		if s.Tell(statefulset.Terminating, m.n) != nil {
+	case MoveDelete:
+		if s.ApplyPodEvent(statefulset.Terminating, m.n) != nil {
 			return fmt.Errorf("there is no pod at ordinal %d then, counted from 0", m.n)
 		}
-	case Break:
+	case MoveBreak:
 		for ordinal, pod := range s.Pods() {
 			if pod.Revision == version && pod.Ready {
-				_ = s.Tell(statefulset.Unready, ordinal) // cannot fail for a ready pod
+				_ = s.ApplyPodEvent(statefulset.Unready, ordinal) // cannot fail for a ready pod
 			}
 		}
 	default:
@@ -83,7 +83,7 @@ func (s statefulModel) do(m move, version string) error {
 	return nil
 }
 
-func (s statefulModel) settle(good []string) (out dip) {
+func (s statefulModel) settle(good []string) (out lowPoint) {
 	s.ResetTrace()
 	s.Settle(func(_ int, version string) bool { return !slices.Contains(good, version) })
 	trace := s.Trace()
@@ -91,14 +91,14 @@ func (s statefulModel) settle(good []string) (out dip) {
 	for _, row := range trace.Rows {
 		// Ignore scale-down: the controller has no choice of which pods to remove.
 		if row.ReadyPods() < before.ReadyPods() && row.Why == statefulset.WhyUpdate {
-			out = out.or(dip{row.ReadyPods(), s.rules.Basis(statefulset.RuleUpdate)})
+			out = out.lowest(lowPoint{row.ReadyPods(), s.rules.Basis(statefulset.RuleUpdate)})
 		}
 		before = row
 	}
 	return out
 }
 
-func (s statefulModel) pods(version string) (n count) {
+func (s statefulModel) pods(version string) (n podCount) {
 	for _, pod := range s.Pods() {
 		if pod.Revision == version {
 			if n.live++; pod.Ready {
@@ -109,7 +109,7 @@ func (s statefulModel) pods(version string) (n count) {
 	return n
 }
 
-func (s statefulModel) floor() int {
+func (s statefulModel) minReady() int {
 	spec := s.Set().Spec
 	return max(0, spec.Replicas-s.rules.MaxUnavailableOf(spec))
 }
@@ -129,52 +129,52 @@ func (s statefulModel) pending() (bool, sourceref.Basis) {
 	return true, s.rules.Basis(statefulset.RuleOrdered)
 }
 
-func (s statefulModel) form() string {
+func (s statefulModel) stateKey() string {
 	set := s.Set()
 	return fmt.Sprintln(set.Spec.Replicas, set.Spec.Partition, set.Current, statefulset.Row{Pods: s.Pods()}.PodsString())
 }
 
-func (s statefulModel) more() []move {
-	return []move{{Partition, 0}, {Partition, s.params.Partition}, {Delete, 0}, {Delete, s.Set().Spec.Replicas - 1}}
+func (s statefulModel) extraMoves() []move {
+	return []move{{MovePartition, 0}, {MovePartition, s.params.Partition}, {MoveDelete, 0}, {MoveDelete, s.Set().Spec.Replicas - 1}}
 }
 
-func (s statefulModel) key(in scenario.Input, c *course, _ series.Window) judge.Prediction {
-	out := s.params.Prediction(in.Versions)
-	out.Definitions = workload.StatefulDefinitions(0, nil, c.versions...)
+func (s statefulModel) basePrediction(in scenario.Input, c *simulation, _ series.Window) judge.Prediction {
+	out := s.params.BasePrediction(in.Versions)
+	out.Definitions = workload.StatefulSetDefinitions(0, nil, c.versions...)
 	return out
 }
 
-func (p *statefulParams) actor(st *driver.Stage) actor {
-	return statefulActor{workload.StatefulScript{StatefulSet: p.StatefulSet, Stage: st}}
+func (p *statefulParams) actor(st *driver.Driver) actor {
+	return statefulActor{workload.StatefulSetScript{StatefulSet: p.StatefulSetParams, Driver: st}}
 }
 
-type statefulActor struct{ workload.StatefulScript }
+type statefulActor struct{ workload.StatefulSetScript }
 
-func (a statefulActor) do(ctx context.Context, l leg) error {
+func (a statefulActor) do(ctx context.Context, l phase) error {
 	switch l.verb {
-	case Scale:
+	case MoveScale:
 		return a.Patch(ctx, fmt.Sprintf(`{"spec":{"replicas":%d}}`, l.n))
-	case Partition:
-		return a.MovePartition(ctx, l.n)
-	case Delete:
+	case MovePartition:
+		return a.SetPartition(ctx, l.n)
+	case MoveDelete:
 		pod := &corev1.Pod{}
-		pod.Namespace, pod.Name = a.Stage.Namespace, workload.PodName(l.n)
-		return a.Stage.Client.Delete(ctx, pod)
+		pod.Namespace, pod.Name = a.Driver.Namespace, workload.PodName(l.n)
+		return a.Driver.Client.Delete(ctx, pod)
 	}
 	return a.Apply(ctx, l.template)
 }
 
 // WaitIdle waits until the controller has observed the last move and nothing changes.
-func (a statefulActor) Still(ctx context.Context, limit time.Duration) error {
+func (a statefulActor) WaitIdle(ctx context.Context, limit time.Duration) error {
 	var set appsv1.StatefulSet
-	if err := a.Stage.Client.Get(ctx, client.ObjectKey{Namespace: a.Stage.Namespace, Name: workload.Name}, &set); err != nil {
+	if err := a.Driver.Client.Get(ctx, client.ObjectKey{Namespace: a.Driver.Namespace, Name: workload.ObjectName}, &set); err != nil {
 		return err
 	}
-	err := a.Stage.Until(ctx, "our last write observed", workload.StatefulSets, limit, func(v *series.View) bool {
-		return int64(v.Metadata.Generation) >= set.Generation && workload.Observed(v)
+	err := a.Driver.WaitFor(ctx, "our last write observed", workload.StatefulSets, limit, func(v *series.View) bool {
+		return int64(v.Metadata.Generation) >= set.Generation && workload.IsGenerationObserved(v)
 	})
 	if err != nil {
 		return err
 	}
-	return a.StatefulScript.Still(ctx, time.Second/2, limit)
+	return a.StatefulSetScript.WaitIdle(ctx, time.Second/2, limit)
 }

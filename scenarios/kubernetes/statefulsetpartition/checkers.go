@@ -11,9 +11,9 @@ import (
 )
 
 // statefulSetSeries lists the series that come first in each state. The pod series follow.
-var ofSet = []string{
+var statefulSetSeries = []string{
 	workload.Replicas, workload.Partition, workload.Template,
-	workload.SpecObserved, workload.CurrentName, workload.UpdateName,
+	workload.SpecObserved, workload.CurrentRevision, workload.UpdateRevision,
 }
 
 // Offsets of those series within a state.
@@ -28,7 +28,7 @@ const (
 )
 
 // actionChecker converts recorded states to events for the StatefulSet model's checker.
-type walk struct {
+type actionChecker struct {
 	checker *statefulset.Checker
 	spec    statefulset.Spec
 	set     *statefulset.Set
@@ -38,16 +38,16 @@ type walk struct {
 	names map[string]string
 }
 
-func newWalk(rules statefulset.Rules, spec statefulset.Spec, ordinals int) *walk {
-	return &walk{
+func newActionChecker(rules statefulset.Rules, spec statefulset.Spec, ordinals int) *actionChecker {
+	return &actionChecker{
 		checker: statefulset.NewChecker(rules), spec: spec,
 		pods: make([]podState, ordinals), names: map[string]string{},
 	}
 }
 
-func (w *walk) next(values []series.Value) error {
+func (w *actionChecker) next(values []series.Value) error {
 	begin := w.set == nil
-	if err := w.see(values[:perSet]); err != nil {
+	if err := w.observeStatefulSet(values[:perSet]); err != nil {
 		return err
 	}
 	for i, v := range values[perSet:] {
@@ -56,7 +56,7 @@ func (w *walk) next(values []series.Value) error {
 			if begin {
 				e.By = "set-up" // the initial pods are not controller actions
 			}
-			if err := w.checker.See(e); err != nil {
+			if err := w.checker.Observe(e); err != nil {
 				return err
 			}
 		}
@@ -66,7 +66,7 @@ func (w *walk) next(values []series.Value) error {
 }
 
 // observeStatefulSet passes a change of the StatefulSet to the checker.
-func (w *walk) see(v []series.Value) error {
+func (w *actionChecker) observeStatefulSet(v []series.Value) error {
 	template, update := v[atTemplate].Text, v[atUpdate].Text
 	if v[atObserved].Num == 1 {
 		if was, ok := w.names[update]; ok && was != template {
@@ -84,7 +84,7 @@ func (w *walk) see(v []series.Value) error {
 		return nil
 	}
 	w.set = &set
-	return w.checker.See(statefulset.Event{Kind: statefulset.SetChanged, Set: &set})
+	return w.checker.Observe(statefulset.Event{Kind: statefulset.SetChanged, Set: &set})
 }
 
 // podState is a parsed value of the workload.PodStateAt series. An empty version means that there
@@ -99,7 +99,7 @@ func parse(text string) podState {
 		return podState{}
 	}
 	var s podState
-	s.version, s.byHand = strings.CutSuffix(text, workload.ByHand)
+	s.version, s.byHand = strings.CutSuffix(text, workload.MarkManuallyDeleted)
 	s.version, s.terminating = strings.CutSuffix(s.version, workload.MarkTerminating)
 	s.version, s.failed = strings.CutSuffix(s.version, workload.MarkFailed)
 	unready := false
@@ -146,7 +146,7 @@ func (s podState) events(next podState, ordinal int) []statefulset.Event {
 }
 
 // summarizeActions reports how many pods were deleted and created.
-func moved(states [][]series.Value) string {
+func summarizeActions(states [][]series.Value) string {
 	made, deleted := 0, 0
 	for n, state := range states[1:] {
 		for i, v := range state[perSet:] {
@@ -165,7 +165,7 @@ func moved(states [][]series.Value) string {
 }
 
 // deletedOrdinals returns the ordinals whose pods were deleted, in order.
-func left(states [][]series.Value) []int {
+func deletedOrdinals(states [][]series.Value) []int {
 	var out []int
 	for n, live := range states[1:] {
 		for i, v := range live {
@@ -178,13 +178,13 @@ func left(states [][]series.Value) []int {
 }
 
 // deletionOrderChecker checks that pods are deleted in the predicted order.
-type leaving struct {
+type deletionOrderChecker struct {
 	want []int
 	gone int
 	last []series.Value
 }
 
-func (l *leaving) next(live []series.Value) error {
+func (l *deletionOrderChecker) next(live []series.Value) error {
 	before := l.last
 	l.last = slices.Clone(live)
 	for i := range before {

@@ -14,29 +14,29 @@ import (
 
 // deletionOrderClaim claims the order in which pods are deleted. Only one order is possible: each
 // reconcile deletes from the highest ordinal down, and only after the unavailable pods are back.
-func (k key) order() judge.Claim {
-	going := k.played.going()
+func (k claimBuilder) deletionOrderClaim() judge.Claim {
+	going := k.sim.deletionOrder()
 	of := make([]string, k.Replicas)
 	for i := range of {
-		of[i] = workload.LiveAt(i)
+		of[i] = workload.NonTerminatingAt(i)
 	}
 	sentence := "pods leave in exactly this order: no other is possible"
-	if k.played.byHand {
+	if k.sim.needsManualDelete {
 		sentence += fmt.Sprintf("; the second time that %d leaves is by hand", k.Stuck)
 	}
 	return judge.Claim{
 		ID: "order", Sentence: sentence,
-		Basis: k.basis(append(k.updating(), statefulset.RulePartition, statefulset.RuleBudget)...),
-		Check: judge.Path{
-			Of: of, Rule: ordinals(going), Least: 2 * len(going), Window: Drilled,
-			Begin: func() judge.Walk { return (&leaving{want: going}).next },
-			Saw:   func(states [][]series.Value) string { return ordinals(left(states)) },
+		Basis: k.basis(append(k.updateRules(), statefulset.RulePartition, statefulset.RuleBudget)...),
+		Check: judge.StatePath{
+			Of: of, Rule: formatOrdinals(going), MinTransitions: 2 * len(going), Window: ClaimWindow,
+			NewValidator: func() judge.StateValidator { return (&deletionOrderChecker{want: going}).next },
+			Describe:     func(states [][]series.Value) string { return formatOrdinals(deletedOrdinals(states)) },
 		},
 	}
 }
 
 // formatOrdinals formats a sequence of deleted ordinals.
-func ordinals(of []int) string {
+func formatOrdinals(of []int) string {
 	if len(of) == 0 {
 		return "no pod leaves"
 	}
@@ -44,11 +44,11 @@ func ordinals(of []int) string {
 }
 
 // ordinalClaims claims the sequence of pod versions at each ordinal.
-func (k key) ordinals() []judge.Claim {
+func (k claimBuilder) ordinalClaims() []judge.Claim {
 	var out []judge.Claim
 	for i := range k.Replicas {
 		var want []series.Value
-		for j, version := range k.played.trace.RevisionSequence(i) {
+		for j, version := range k.sim.trace.RevisionSequence(i) {
 			if j > 0 {
 				want = append(want, series.Text(workload.NoPod))
 			}
@@ -57,26 +57,26 @@ func (k key) ordinals() []judge.Claim {
 		out = append(out, judge.Claim{
 			ID: fmt.Sprintf("ordinal-%d", i), Sentence: fmt.Sprintf("the pods there are at ordinal %d, one after the other", i),
 			Basis: k.basis(statefulset.RuleRevisionFor, statefulset.RulePartition, statefulset.RuleSameRevision),
-			Check: judge.Sequence{Of: workload.VersionAt(i), Want: want, Window: Drilled},
+			Check: judge.Sequence{Of: workload.VersionAt(i), Want: want, Window: ClaimWindow},
 		})
 	}
 	return out
 }
 
 // protectedPartitions returns the partitions below which pods must stay untouched.
-func (p *Params) kept() []int {
+func (p *Params) protectedPartitions() []int {
 	var out []int
 	if n := min(p.Partition, p.Replicas); n > 0 {
 		out = append(out, n)
 	}
-	if n := min(p.lowest(), p.Replicas); n > 0 && n < min(p.Partition, p.Replicas) {
+	if n := min(p.lowestPartition(), p.Replicas); n > 0 && n < min(p.Partition, p.Replicas) {
 		out = append(out, n)
 	}
 	return out
 }
 
 // lowestPartition returns the lowest partition of the run.
-func (p *Params) lowest() int {
+func (p *Params) lowestPartition() int {
 	if p.Stuck != None || p.ThenPartition == None {
 		return p.Partition
 	}
@@ -85,23 +85,23 @@ func (p *Params) lowest() int {
 
 // partitionClaims claims that pods below the initial partition are untouched until it is lowered,
 // and that pods below the lowest partition are never touched.
-func (k key) below() []judge.Claim {
+func (k claimBuilder) partitionClaims() []judge.Claim {
 	var out []judge.Claim
-	for i, n := range k.kept() {
+	for i, n := range k.protectedPartitions() {
 		c := judge.Claim{
 			ID: "below-partition", Sentence: fmt.Sprintf("no pod below ordinal %d is touched while the partition is there", n),
 			Basis: k.basis(statefulset.RulePartition),
 		}
-		window := k.staging()
-		if i > 0 || k.lowest() >= n {
-			window = Drilled
+		window := k.firstPhaseWindow()
+		if i > 0 || k.lowestPartition() >= n {
+			window = ClaimWindow
 		}
 		if i > 0 {
 			c.ID, c.Sentence = "below-both", fmt.Sprintf("no pod below ordinal %d is touched at all", n)
 		}
-		c.Check = workload.Worded{
-			Check: judge.Always{Cond: judge.Cond{Series: workload.LiveBelow(n), Op: judge.Equal, Value: series.Number(float64(n))}, Window: window},
-			Words: workload.Stays("untouched", fmt.Sprintf("%%s of %d left", n)),
+		c.Check = workload.FormattedCheck{
+			Check:  judge.Always{Cond: judge.Cond{Series: workload.NonTerminatingBelow(n), Op: judge.Equal, Value: series.Number(float64(n))}, Window: window},
+			Format: workload.FormatAlways("untouched", fmt.Sprintf("%%s of %d left", n)),
 		}
 		out = append(out, c)
 	}
@@ -110,71 +110,71 @@ func (k key) below() []judge.Claim {
 
 // minOverlapStartup is the startup time from which all pods deleted in one reconcile are certain to
 // be down at the same time. The calls of a reconcile are milliseconds apart.
-const sure = 200 * time.Millisecond
+const minOverlapStartup = 200 * time.Millisecond
 
 // minReadyClaim claims the minimum number of ready pods. With a very short startup time it claims
 // only a lower bound, because one pod may be back before the next is deleted.
-func (k key) leastReady() judge.Claim {
-	least := float64(k.played.trace.LeastReady())
-	high := least
-	if k.Startup.Std() < sure {
+func (k claimBuilder) minReadyClaim() judge.Claim {
+	lower := float64(k.sim.trace.MinReady())
+	high := lower
+	if k.Startup.Std() < minOverlapStartup {
 		high = math.Inf(1)
 	}
 	return judge.Claim{
-		ID: "least-ready", Sentence: fmt.Sprintf("at worst %g of %d pods are ready", least, k.Replicas),
+		ID: "least-ready", Sentence: fmt.Sprintf("at worst %g of %d pods are ready", lower, k.Replicas),
 		Basis: k.basis(statefulset.RuleBudget, statefulset.RuleBudgetRange, statefulset.RuleMaxUnavailable, statefulset.RuleFeature, statefulset.RuleField),
-		Check: judge.Bound{Of: workload.Ready, Extreme: judge.Least, Low: least, High: high, Unit: "pods", Window: Drilled},
+		Check: judge.Bound{Of: workload.Ready, Extreme: judge.Lowest, Low: lower, High: high, Unit: "pods", Window: ClaimWindow},
 	}
 }
 
 // noSurgeClaim claims that a StatefulSet never has extra pods. It reads status.replicas, which
 // exists even without pods.
-func (k key) most() judge.Claim {
+func (k claimBuilder) noSurgeClaim() judge.Claim {
 	return judge.Claim{
 		ID: "no-surge", Sentence: "the status never counts more pods than there are replicas", Basis: k.basis(statefulset.RuleMissing),
 		Check: judge.Bound{
-			Of: workload.StatusReplicas, Extreme: judge.Greatest, Low: float64(k.Replicas), High: float64(k.Replicas), Unit: "pods", Window: Drilled,
+			Of: workload.StatusReplicas, Extreme: judge.Highest, Low: float64(k.Replicas), High: float64(k.Replicas), Unit: "pods", Window: ClaimWindow,
 		},
 	}
 }
 
 // controllerActionsClaim claims that every pod creation and deletion is one that the controller
 // would make, given a state that it could have observed.
-func (k key) moves() judge.Claim {
-	of := append([]string{}, ofSet...)
+func (k claimBuilder) controllerActionsClaim() judge.Claim {
+	of := append([]string{}, statefulSetSeries...)
 	for i := range k.Replicas {
-		of = append(of, workload.PodAt(i))
+		of = append(of, workload.PodStateAt(i))
 	}
 	return judge.Claim{
 		ID: "moves", Sentence: "every pod that is made or deleted is a move of the controller, from a state that it can have seen",
-		Basis: k.basis(append(k.updating(), statefulset.RuleMissing, statefulset.RuleRevisionFor, statefulset.RuleBudget)...),
-		Check: judge.Path{
-			Of: of, Rule: "only moves of the model", Least: 3 * len(k.played.going()), Window: Drilled,
-			Begin: func() judge.Walk { return newWalk(k.rules, k.spec, k.Replicas).next },
-			Saw:   moved,
+		Basis: k.basis(append(k.updateRules(), statefulset.RuleMissing, statefulset.RuleRevisionFor, statefulset.RuleBudget)...),
+		Check: judge.StatePath{
+			Of: of, Rule: "only moves of the model", MinTransitions: 3 * len(k.sim.deletionOrder()), Window: ClaimWindow,
+			NewValidator: func() judge.StateValidator { return newActionChecker(k.rules, k.spec, k.Replicas).next },
+			Describe:     summarizeActions,
 		},
 	}
 }
 
 // maxUnavailableClaim claims the stored value of maxUnavailable. The API server silently drops the
 // field if its feature gate is off.
-func (k key) field() judge.Claim {
+func (k claimBuilder) maxUnavailableClaim() judge.Claim {
 	want := workload.Unset
-	if k.stores {
+	if k.storesMaxUnavailable {
 		want = k.MaxUnavailable.String()
 	}
 	return judge.Claim{
 		ID: "max-unavailable", Sentence: "maxUnavailable as the API server stored it", Basis: k.basis(statefulset.RuleField, statefulset.RuleFeature),
-		Check: judge.Final{Of: workload.Unavailability, Want: series.Text(want), Window: Drilled},
+		Check: judge.Final{Of: workload.StoredMaxUnavailable, Want: series.Text(want), Window: ClaimWindow},
 	}
 }
 
 // statusClaims claims the StatefulSet's status at the end of a window.
-func (k key) rest(id string, window series.Window, s state) []judge.Claim {
+func (k claimBuilder) statusClaims(id string, window series.Window, s snapshot) []judge.Claim {
 	final := func(what, sentence, of string, want float64, words func(string) string, rules ...statefulset.Rule) judge.Claim {
 		return judge.Claim{
 			ID: id + "-" + what, Sentence: sentence, Basis: k.basis(rules...),
-			Check: workload.Worded{Check: judge.Final{Of: of, Want: series.Number(want), Window: window}, Words: words},
+			Check: workload.FormattedCheck{Check: judge.Final{Of: of, Want: series.Number(want), Window: window}, Format: words},
 		}
 	}
 	completed := 0.0
@@ -182,50 +182,50 @@ func (k key) rest(id string, window series.Window, s state) []judge.Claim {
 		completed = 1
 	}
 	return []judge.Claim{
-		final("observed", "the controller has seen the spec", workload.SpecObserved, 1, workload.YesNo, statefulset.RuleObserved),
-		final("updated", "pods at the template's revision, by the status", workload.Updated, float64(s.updated()), workload.In("pods"), statefulset.RulePartition, statefulset.RuleComplete),
-		final("completed", "whether the update is complete: currentRevision is updateRevision", workload.Completed, completed, workload.YesNo, statefulset.RuleComplete, statefulset.RuleSameRevision),
+		final("observed", "the controller has seen the spec", workload.SpecObserved, 1, workload.FormatYesNo, statefulset.RuleObserved),
+		final("updated", "pods at the template's revision, by the status", workload.UpdatedReplicas, float64(s.updated()), workload.FormatWithUnit("pods"), statefulset.RulePartition, statefulset.RuleComplete),
+		final("completed", "whether the update is complete: currentRevision is updateRevision", workload.Completed, completed, workload.FormatYesNo, statefulset.RuleComplete, statefulset.RuleSameRevision),
 	}
 }
 
 // stuckPodClaims claims the state of the unready pod before and after the template is rolled back.
-func (k key) stuck() []judge.Claim {
-	rolledBack := series.Window{From: StepRollback, To: StepNoHelp}
-	at := func(id, sentence string, s state, window series.Window) judge.Claim {
+func (k claimBuilder) stuckPodClaims() []judge.Claim {
+	rolledBack := series.Window{From: StepRollback, To: StepWaitAfterRollback}
+	at := func(id, sentence string, s snapshot, window series.Window) judge.Claim {
 		return judge.Claim{
-			ID: id, Sentence: sentence, Basis: k.basis(append(k.updating(), statefulset.RuleBudget)...),
-			Check: judge.Final{Of: workload.PodAt(k.Stuck), Want: series.Text(s.pods[k.Stuck].String()), Window: window},
+			ID: id, Sentence: sentence, Basis: k.basis(append(k.updateRules(), statefulset.RuleBudget)...),
+			Check: judge.Final{Of: workload.PodStateAt(k.Stuck), Want: series.Text(s.pods[k.Stuck].String()), Window: window},
 		}
 	}
 	out := []judge.Claim{
-		at("stuck-pod", "the pod that does not become ready, at the end of the update", k.played.staged, k.staging()),
-		at("rollback-pod", "the same ordinal, some time after the template was rolled back", k.played.held, rolledBack),
+		at("stuck-pod", "the pod that does not become ready, at the end of the update", k.sim.afterUpdate, k.firstPhaseWindow()),
+		at("rollback-pod", "the same ordinal, some time after the template was rolled back", k.sim.afterRollback, rolledBack),
 	}
-	if !k.played.byHand {
+	if !k.sim.needsManualDelete {
 		return out
 	}
 	var pods []string
 	for i := range k.Replicas {
-		pods = append(pods, workload.PodAt(i))
+		pods = append(pods, workload.PodStateAt(i))
 	}
 	return append(out, judge.Claim{
 		ID: "rollback-quiet", Sentence: "rolling the template back replaces nothing: the pod that is not ready must be deleted by hand",
-		Basis: k.basis(append(k.updating(), statefulset.RuleBudget)...),
+		Basis: k.basis(append(k.updateRules(), statefulset.RuleBudget)...),
 		Check: judge.Quiet{
 			Of: pods, For: k.Quiet.Std(), Window: rolledBack,
-			Proof: &judge.Proof{ // recreating the pod proves that the controller was alive
+			Proof: &judge.LivenessProof{ // recreating the pod proves that the controller was alive
 				Cond:   judge.Cond{Series: workload.VersionAt(k.Stuck), Op: judge.Equal, Value: series.Text(workload.V1)},
-				Window: series.Window{From: StepByHand, To: workload.StepSettle},
+				Window: series.Window{From: StepDeleteStuckPod, To: workload.StepSettle},
 			},
 		},
 	})
 }
 
 // steadyStateClaim claims that nothing changes after the script, while the controller is alive.
-func (k key) quiet() judge.Claim {
-	of := []string{workload.Completed, workload.Updated, workload.StatusReplicas}
+func (k claimBuilder) steadyStateClaim() judge.Claim {
+	of := []string{workload.Completed, workload.UpdatedReplicas, workload.StatusReplicas}
 	for i := range k.Replicas {
-		of = append(of, workload.PodAt(i))
+		of = append(of, workload.PodStateAt(i))
 	}
 	return workload.QuietClaim(of, k.Quiet.Std())
 }

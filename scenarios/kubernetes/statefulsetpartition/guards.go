@@ -9,28 +9,28 @@ import (
 )
 
 // UnreadyGuard names the guard, and its series, on pods that are unready at the same time.
-const Unready = "unready"
+const UnreadyGuard = "unready"
 
-var _ scenario.GuardNames = Scenario{}
+var _ scenario.GuardProvider = Scenario{}
 
 // Guards describes the guard on unready pods.
 func (Scenario) Guards() map[string]string {
-	return map[string]string{Unready: "pods of the set that are not ready at once; by default 1, which is what an update of one pod at a time costs"}
+	return map[string]string{UnreadyGuard: "pods of the set that are not ready at once; by default 1, which is what an update of one pod at a time costs"}
 }
 
 func unready() series.Definition {
-	return series.Definition{Name: Unready, Unit: "pods", Doc: "pods of the set that are missing or not ready", Derive: &series.Derived{
+	return series.Definition{Name: UnreadyGuard, Unit: "pods", Doc: "pods of the set that are missing or not ready", Derive: &series.Derived{
 		Inputs: []string{workload.Replicas, workload.Ready}, Value: func(in []float64) float64 { return max(0, in[0]-in[1]) },
 	}}
 }
 
-func (k key) guard(limits map[string]float64) judge.Guard {
+func (k claimBuilder) guard(limits map[string]float64) judge.Guard {
 	g := judge.Guard{
-		ID: Unready, Sentence: Scenario{}.Guards()[Unready], Series: Unready, Limit: judge.LimitOf(limits, Unready, 1), Window: Drilled,
-		Basis: k.basis(append(k.updating(), statefulset.RuleBudget, statefulset.RuleMaxUnavailable)...),
+		ID: UnreadyGuard, Sentence: Scenario{}.Guards()[UnreadyGuard], Series: UnreadyGuard, Limit: judge.LimitOf(limits, UnreadyGuard, 1), Window: ClaimWindow,
+		Basis: k.basis(append(k.updateRules(), statefulset.RuleBudget, statefulset.RuleMaxUnavailable)...),
 	}
 	// With a short startup time, one pod may be back before the next is deleted.
-	if worst := k.Replicas - k.played.trace.LeastReady(); worst <= 1 || k.Startup.Std() >= sure {
+	if worst := k.Replicas - k.sim.trace.MinReady(); worst <= 1 || k.Startup.Std() >= minOverlapStartup {
 		g.Expected = new(float64(worst))
 	}
 	return g

@@ -11,15 +11,15 @@ import (
 )
 
 // ClaimWindow is the part of a run that the claims cover: from the update to the quiet period.
-var Drilled = series.Window{From: workload.StepUpdate, To: workload.StepQuiet}
+var ClaimWindow = series.Window{From: workload.StepUpdate, To: workload.StepQuiet}
 
 // claimBuilder builds the claims from one run of the model.
-type key struct {
+type claimBuilder struct {
 	*Params
-	rules  statefulset.Rules
-	spec   statefulset.Spec
-	played played
-	stores bool // the API server keeps the field
+	rules                statefulset.Rules
+	spec                 statefulset.Spec
+	sim                  simulation
+	storesMaxUnavailable bool // the API server keeps the field
 }
 
 // Predict simulates the script once. The deletion order, each ordinal's revisions and the minimum
@@ -27,31 +27,31 @@ type key struct {
 func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*Params)
 	rules, spec := p.Model(in.Versions)
-	k := key{p, rules, spec, p.play(rules, spec, inOrder), workload.StoresMaxUnavailable(in.Versions)}
-	out := p.Prediction(in.Versions)
-	out.Definitions = append(workload.StatefulDefinitions(p.Replicas, p.kept(), workload.V1, workload.V2), unready())
+	k := claimBuilder{p, rules, spec, p.simulate(rules, spec, settleInOrder), workload.StoresMaxUnavailable(in.Versions)}
+	out := p.BasePrediction(in.Versions)
+	out.Definitions = append(workload.StatefulSetDefinitions(p.Replicas, p.protectedPartitions(), workload.V1, workload.V2), unready())
 	out.Chart, out.Tables = chart(), []judge.Table{k.table()}
 	if p.Replicas > 0 { // without pods there is no series of pods
-		out.Claims = append(out.Claims, k.order())
-		out.Claims = append(out.Claims, k.ordinals()...)
-		out.Claims = append(out.Claims, k.below()...)
-		out.Claims = append(out.Claims, k.leastReady())
+		out.Claims = append(out.Claims, k.deletionOrderClaim())
+		out.Claims = append(out.Claims, k.ordinalClaims()...)
+		out.Claims = append(out.Claims, k.partitionClaims()...)
+		out.Claims = append(out.Claims, k.minReadyClaim())
 		out.Guards = append(out.Guards, k.guard(in.Guards))
 	}
-	out.Claims = append(out.Claims, k.most(), k.moves())
+	out.Claims = append(out.Claims, k.noSurgeClaim(), k.controllerActionsClaim())
 	if p.MaxUnavailable.Value > 0 {
-		out.Claims = append(out.Claims, k.field())
+		out.Claims = append(out.Claims, k.maxUnavailableClaim())
 	}
-	out.Claims = append(out.Claims, k.rest("staged", k.staging(), k.played.staged)...)
+	out.Claims = append(out.Claims, k.statusClaims("staged", k.firstPhaseWindow(), k.sim.afterUpdate)...)
 	if p.Stuck != None {
-		out.Claims = append(out.Claims, k.stuck()...)
+		out.Claims = append(out.Claims, k.stuckPodClaims()...)
 	}
-	out.Claims = append(out.Claims, k.rest("final", Drilled, k.played.final)...)
-	out.Claims = append(out.Claims, k.quiet())
+	out.Claims = append(out.Claims, k.statusClaims("final", ClaimWindow, k.sim.final)...)
+	out.Claims = append(out.Claims, k.steadyStateClaim())
 	return out, nil
 }
 
-func (k key) basis(rules ...statefulset.Rule) []string {
+func (k claimBuilder) basis(rules ...statefulset.Rule) []string {
 	var out []string
 	for _, r := range rules {
 		if b := k.rules.Basis(r).String(); b != "" {
@@ -62,16 +62,16 @@ func (k key) basis(rules ...statefulset.Rule) []string {
 }
 
 // updateRules returns the model rules that delete pods during an update.
-func (k key) updating() []statefulset.Rule {
-	if k.ordered() {
+func (k claimBuilder) updateRules() []statefulset.Rule {
+	if k.isOrdered() {
 		return []statefulset.Rule{statefulset.RuleOrdered, statefulset.RuleUpdate}
 	}
 	return []statefulset.Rule{statefulset.RuleBroken, statefulset.RuleUpdateParallel}
 }
 
 // firstPhaseWindow covers the update until it reaches the partition or gets stuck.
-func (k key) staging() series.Window {
-	w := series.Window{From: workload.StepUpdate, To: StepStaged}
+func (k claimBuilder) firstPhaseWindow() series.Window {
+	w := series.Window{From: workload.StepUpdate, To: StepReachPartition}
 	if k.Stuck != None {
 		w.To = StepStuck
 	}
@@ -86,15 +86,15 @@ func chart() judge.Chart {
 				{Series: workload.ReadyOf(workload.V1), Label: "v1"}, {Series: workload.ReadyOf(workload.V2), Label: "v2"}, {Series: workload.Ready, Label: "total"},
 			}},
 			{Title: "live", Unit: "pods", Lines: []judge.Line{
-				{Series: workload.LiveOf(workload.V1), Label: "v1"}, {Series: workload.LiveOf(workload.V2), Label: "v2"}, {Series: workload.Existing, Label: "existing"},
+				{Series: workload.NonTerminatingOf(workload.V1), Label: "v1"}, {Series: workload.NonTerminatingOf(workload.V2), Label: "v2"}, {Series: workload.Existing, Label: "existing"},
 			}},
-			{Title: "status", Unit: "pods", Lines: []judge.Line{{Series: workload.Updated, Label: "updatedReplicas"}, {Series: workload.Partition, Label: "partition"}}},
+			{Title: "status", Unit: "pods", Lines: []judge.Line{{Series: workload.UpdatedReplicas, Label: "updatedReplicas"}, {Series: workload.Partition, Label: "partition"}}},
 		},
 	}
 }
 
 // table shows the model's run, with one row per event.
-func (k key) table() judge.Table {
+func (k claimBuilder) table() judge.Table {
 	t := judge.Table{
 		Title: "one run of the model: ? is a pod that is not ready, - one that terminates",
 		Head:  []string{"event", "why", "pods", "ready"},
@@ -102,8 +102,8 @@ func (k key) table() judge.Table {
 	add := func(event string, row statefulset.Row) {
 		t.Rows = append(t.Rows, []string{event, string(row.Why), row.PodsString(), fmt.Sprint(row.ReadyPods())})
 	}
-	add("start", k.played.trace.Start)
-	for _, row := range k.played.trace.Rows {
+	add("start", k.sim.trace.Start)
+	for _, row := range k.sim.trace.Rows {
 		add(row.Event.String(), row)
 	}
 	return t

@@ -41,10 +41,10 @@ func TestRealRecordingsPass(t *testing.T) {
 }
 
 // editableRecording adds methods that tamper with the StatefulSet and its pods to a recording.
-type tape struct{ *enginetest.Tape }
+type editableRecording struct{ *enginetest.Recording }
 
 // podEvents returns the indexes of the events about a pod, from a step onward.
-func (tp tape) facts(ordinal int, step string) []int {
+func (tp editableRecording) podEvents(ordinal int, step string) []int {
 	var out []int
 	for i := tp.StepBegin(step); i < len(tp.Facts); i++ {
 		if o := tp.Facts[i].Object; o != nil && o.Resource == workload.Pods && o.Name == workload.PodName(ordinal) {
@@ -55,7 +55,7 @@ func (tp tape) facts(ordinal int, step string) []int {
 }
 
 // before returns the index of the last event about a pod before another event.
-func (tp tape) before(ordinal, fact int) int {
+func (tp editableRecording) before(ordinal, fact int) int {
 	for i := fact; i >= 0; i-- {
 		if o := tp.Facts[i].Object; o != nil && o.Resource == workload.Pods && o.Name == workload.PodName(ordinal) {
 			return i
@@ -65,20 +65,20 @@ func (tp tape) before(ordinal, fact int) int {
 }
 
 // gone returns the index of a pod's nth deletion, counted from 0.
-func (tp tape) gone(ordinal, nth int) int {
+func (tp editableRecording) gone(ordinal, nth int) int {
 	return tp.Find(workload.Pods, nth, func(o *recording.Object, _ *series.View) bool {
 		return o.Name == workload.PodName(ordinal) && o.Change == recording.Deleted
 	})
 }
 
 // deletePod inserts a pod's deletion right after an event.
-func (tp tape) lose(ordinal, after int) {
+func (tp editableRecording) deletePod(ordinal, after int) {
 	tp.Insert(after, tp.before(ordinal, after), func(o *recording.Object) { o.Change = recording.Deleted })
 }
 
 // deleteAndRestorePod inserts a pod's deletion right after an event and then restores the pod
 // unchanged.
-func (tp tape) blink(ordinal, after int) {
+func (tp editableRecording) deleteAndRestorePod(ordinal, after int) {
 	was := tp.before(ordinal, after)
 	at := tp.Insert(after, was, func(o *recording.Object) { o.Change = recording.Deleted })
 	tp.Insert(at, was, func(o *recording.Object) { o.Change = recording.Added })
@@ -86,7 +86,7 @@ func (tp tape) blink(ordinal, after int) {
 
 // last returns the index of the last event about the StatefulSet before a step, which is where the
 // relevant windows end.
-func (tp tape) last(step string) int {
+func (tp editableRecording) last(step string) int {
 	end := tp.StepBegin(step)
 	for i := end; i >= 0; i-- {
 		if o := tp.Facts[i].Object; o != nil && o.Resource == workload.StatefulSets {
@@ -97,10 +97,12 @@ func (tp tape) last(step string) int {
 }
 
 // status changes a field of the StatefulSet's status in the last event before a step.
-func (tp tape) status(step, field string, value any) { tp.Set(tp.last(step), value, "status", field) }
+func (tp editableRecording) status(step, field string, value any) {
+	tp.Set(tp.last(step), value, "status", field)
+}
 
 // view decodes the object of an event.
-func (tp tape) view(i int) series.View {
+func (tp editableRecording) view(i int) series.View {
 	var v series.View
 	if err := json.Unmarshal(tp.Facts[i].Object.Body, &v); err != nil {
 		panic(err)
@@ -109,7 +111,7 @@ func (tp tape) view(i int) series.View {
 }
 
 // swap exchanges the names of two pods.
-func (tp tape) swap(a, b int) {
+func (tp editableRecording) swap(a, b int) {
 	names := map[string]string{workload.PodName(a): workload.PodName(b), workload.PodName(b): workload.PodName(a)}
 	for i, f := range tp.Facts {
 		if o := f.Object; o != nil && o.Resource == workload.Pods && names[o.Name] != "" {
@@ -120,7 +122,7 @@ func (tp tape) swap(a, b int) {
 }
 
 // setKubernetesVersion changes the Kubernetes version in the recording's header.
-func (tp tape) on(version string) {
+func (tp editableRecording) setKubernetesVersion(version string) {
 	for i, c := range tp.Header.Components {
 		if c.Name == "kubernetes" {
 			tp.Header.Components[i].Version = version
@@ -129,7 +131,7 @@ func (tp tape) on(version string) {
 }
 
 // setPodVersion changes the version of an ordinal's pods, from an event onward.
-func (tp tape) version(ordinal, from int, version string) {
+func (tp editableRecording) setPodVersion(ordinal, from int, version string) {
 	for i := from; i < len(tp.Facts); i++ {
 		if o := tp.Facts[i].Object; o != nil && o.Resource == workload.Pods && o.Name == workload.PodName(ordinal) {
 			tp.Set(i, version, "metadata", "labels", driver.VersionLabel)
@@ -138,81 +140,81 @@ func (tp tape) version(ordinal, from int, version string) {
 }
 
 const (
-	lower    = statefulsetpartition.StepLower
+	lower    = statefulsetpartition.StepMovePartition
 	rollback = statefulsetpartition.StepRollback
-	byHand   = statefulsetpartition.StepByHand
+	byHand   = statefulsetpartition.StepDeleteStuckPod
 )
 
 // TestTamperedRecordingsBreakClaims simulates controller bugs and checks that each breaks the
 // relevant claims.
-func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
+func TestTamperedRecordingsBreakClaims(t *testing.T) {
 	t.Parallel()
 	broken := map[string]bool{}
 	for name, c := range map[string]struct {
 		recording string
-		alter     func(tp tape)
+		alter     func(tp editableRecording)
 		breaks    string
 	}{
-		"a pod below the partition is deleted": {"ordered", func(tp tape) { tp.lose(0, tp.gone(3, 0)) },
+		"a pod below the partition is deleted": {"ordered", func(tp editableRecording) { tp.deletePod(0, tp.gone(3, 0)) },
 			"order moves below-partition ordinal-0 least-ready"},
-		"a pod below the partition is replaced": {"ordered", func(tp tape) { tp.blink(1, tp.gone(3, 0)) },
+		"a pod below the partition is replaced": {"ordered", func(tp editableRecording) { tp.deleteAndRestorePod(1, tp.gone(3, 0)) },
 			"order moves below-partition ordinal-1"},
-		"a pod below both partitions is deleted": {"raised", func(tp tape) { tp.lose(1, tp.StepBegin(lower)-1) },
+		"a pod below both partitions is deleted": {"raised", func(tp editableRecording) { tp.deletePod(1, tp.StepBegin(lower)-1) },
 			"order moves below-partition ordinal-1"},
-		"a pod where nothing moves is deleted": {"nothing-moves", func(tp tape) { tp.lose(4, tp.StepBegin(workload.StepSettle)-1) },
+		"a pod where nothing moves is deleted": {"nothing-moves", func(tp editableRecording) { tp.deletePod(4, tp.StepBegin(workload.StepSettle)-1) },
 			"order moves below-partition ordinal-4 least-ready"},
-		"the highest two in the other order":        {"ordered", func(tp tape) { tp.swap(3, 4) }, "order moves"},
-		"the second too early":                      {"ordered", func(tp tape) { tp.lose(3, tp.gone(4, 0)) }, "moves least-ready"},
-		"a third where two may be down":             {"max-unavailable", func(tp tape) { tp.lose(2, tp.gone(3, 0)) }, "moves least-ready"},
-		"a third where two may be down at once":     {"parallel-max-unavailable", func(tp tape) { tp.lose(2, tp.gone(3, 0)) }, "moves least-ready"},
-		"the last at the old revision":              {"ordered", func(tp tape) { tp.version(0, tp.gone(0, 0)+1, workload.V1) }, "moves ordinal-0"},
-		"one above the partition remade at the old": {"raised", func(tp tape) { tp.version(4, tp.gone(4, 0)+1, workload.V1) }, "moves ordinal-4"},
-		"one is not deleted at all": {"ordered", func(tp tape) {
-			all := tp.facts(0, workload.StepSettle)
+		"the highest two in the other order":        {"ordered", func(tp editableRecording) { tp.swap(3, 4) }, "order moves"},
+		"the second too early":                      {"ordered", func(tp editableRecording) { tp.deletePod(3, tp.gone(4, 0)) }, "moves least-ready"},
+		"a third where two may be down":             {"max-unavailable", func(tp editableRecording) { tp.deletePod(2, tp.gone(3, 0)) }, "moves least-ready"},
+		"a third where two may be down at once":     {"parallel-max-unavailable", func(tp editableRecording) { tp.deletePod(2, tp.gone(3, 0)) }, "moves least-ready"},
+		"the last at the old revision":              {"ordered", func(tp editableRecording) { tp.setPodVersion(0, tp.gone(0, 0)+1, workload.V1) }, "moves ordinal-0"},
+		"one above the partition remade at the old": {"raised", func(tp editableRecording) { tp.setPodVersion(4, tp.gone(4, 0)+1, workload.V1) }, "moves ordinal-4"},
+		"one is not deleted at all": {"ordered", func(tp editableRecording) {
+			all := tp.podEvents(0, workload.StepSettle)
 			for _, i := range slices.Backward(all) {
 				tp.Drop(i)
 			}
 		}, "order ordinal-0"},
-		"only one down where two may be": {"v1.34.2-max-unavailable", func(tp tape) { tp.on("v1.37.2") }, "least-ready max-unavailable"},
-		"two down where one may be":      {"max-unavailable", func(tp tape) { tp.on("v1.34.2") }, "least-ready moves max-unavailable"},
-		"another version's order of a Parallel set that is stuck": {"v1.34.2-stuck-parallel", func(tp tape) { tp.on("v1.37.2") },
+		"only one down where two may be": {"v1.34.2-max-unavailable", func(tp editableRecording) { tp.setKubernetesVersion("v1.37.2") }, "least-ready max-unavailable"},
+		"two down where one may be":      {"max-unavailable", func(tp editableRecording) { tp.setKubernetesVersion("v1.34.2") }, "least-ready moves max-unavailable"},
+		"another version's order of a Parallel set that is stuck": {"v1.34.2-stuck-parallel", func(tp editableRecording) { tp.setKubernetesVersion("v1.37.2") },
 			"order moves least-ready"},
-		"and the other way round": {"stuck-parallel", func(tp tape) { tp.on("v1.34.2") }, "order moves least-ready"},
-		"the stuck pod is deleted, and not by hand": {"stuck", func(tp tape) {
-			for _, i := range tp.facts(2, byHand) {
-				tp.Set(i, nil, "metadata", "labels", workload.ByHandLabel)
+		"and the other way round": {"stuck-parallel", func(tp editableRecording) { tp.setKubernetesVersion("v1.34.2") }, "order moves least-ready"},
+		"the stuck pod is deleted, and not by hand": {"stuck", func(tp editableRecording) {
+			for _, i := range tp.podEvents(2, byHand) {
+				tp.Set(i, nil, "metadata", "labels", workload.ManualDeletionLabel)
 			}
 		}, "moves"},
-		"the rollback replaces a pod":         {"stuck", func(tp tape) { tp.blink(2, tp.StepBegin(byHand)-1) }, "rollback-quiet order moves ordinal-2"},
-		"the rollback replaces a healthy pod": {"stuck", func(tp tape) { tp.blink(4, tp.StepBegin(byHand)-1) }, "rollback-quiet order moves ordinal-4"},
-		"the stuck pod becomes ready": {"stuck", func(tp tape) {
+		"the rollback replaces a pod":         {"stuck", func(tp editableRecording) { tp.deleteAndRestorePod(2, tp.StepBegin(byHand)-1) }, "rollback-quiet order moves ordinal-2"},
+		"the rollback replaces a healthy pod": {"stuck", func(tp editableRecording) { tp.deleteAndRestorePod(4, tp.StepBegin(byHand)-1) }, "rollback-quiet order moves ordinal-4"},
+		"the stuck pod becomes ready": {"stuck", func(tp editableRecording) {
 			i := tp.before(2, tp.StepBegin(rollback))
 			tp.Set(i, []any{map[string]any{"type": "Ready", "status": "True"}}, "status", "conditions")
 		}, "stuck-pod rollback-pod"},
-		"a pod more than replicas":                {"ordered", func(tp tape) { tp.status(lower, "replicas", 6) }, "no-surge"},
-		"a status that counts too many, half-way": {"ordered", func(tp tape) { tp.status(lower, "updatedReplicas", 4) }, "staged-updated"},
-		"an update that is complete too early": {"ordered", func(tp tape) {
+		"a pod more than replicas":                {"ordered", func(tp editableRecording) { tp.status(lower, "replicas", 6) }, "no-surge"},
+		"a status that counts too many, half-way": {"ordered", func(tp editableRecording) { tp.status(lower, "updatedReplicas", 4) }, "staged-updated"},
+		"an update that is complete too early": {"ordered", func(tp editableRecording) {
 			i := tp.last(lower)
 			tp.Set(i, tp.view(i).Status.UpdateRevision, "status", "currentRevision")
 		}, "staged-completed"},
-		"a template that is never observed": {"nothing-moves", func(tp tape) {
+		"a template that is never observed": {"nothing-moves", func(tp editableRecording) {
 			for i := tp.StepBegin(workload.StepUpdate); i < len(tp.Facts); i++ {
 				if o := tp.Facts[i].Object; o != nil && o.Resource == workload.StatefulSets {
 					tp.Set(i, 1, "status", "observedGeneration")
 				}
 			}
 		}, "staged-observed final-observed"},
-		"an update that is never complete": {"ordered", func(tp tape) { tp.status(workload.StepQuiet, "currentRevision", "drill-0") }, "final-completed"},
-		"a status that counts too few":     {"ordered", func(tp tape) { tp.status(workload.StepQuiet, "updatedReplicas", 4) }, "final-updated"},
-		"a pod is replaced after the end":  {"ordered", func(tp tape) { tp.blink(3, tp.StepBegin(workload.StepAsk)-1) }, "quiet order moves ordinal-3"},
-		"without pods, a pod":              {"no-pods", func(tp tape) { tp.status(workload.StepQuiet, "replicas", 1) }, "no-surge"},
+		"an update that is never complete": {"ordered", func(tp editableRecording) { tp.status(workload.StepQuiet, "currentRevision", "drill-0") }, "final-completed"},
+		"a status that counts too few":     {"ordered", func(tp editableRecording) { tp.status(workload.StepQuiet, "updatedReplicas", 4) }, "final-updated"},
+		"a pod is replaced after the end":  {"ordered", func(tp editableRecording) { tp.deleteAndRestorePod(3, tp.StepBegin(workload.StepLivenessCheck)-1) }, "quiet order moves ordinal-3"},
+		"without pods, a pod":              {"no-pods", func(tp editableRecording) { tp.status(workload.StepQuiet, "replicas", 1) }, "no-surge"},
 	} {
 		for id := range strings.SplitSeq(c.breaks, " ") {
 			broken[id] = true
 		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			tp := tape{enginetest.Load(t, "testdata/"+c.recording)}
+			tp := editableRecording{enginetest.Load(t, "testdata/"+c.recording)}
 			c.alter(tp)
 			v := tp.Verdict()
 			for id := range strings.SplitSeq(c.breaks, " ") {
@@ -237,7 +239,7 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 
 // TestUnreadyGuard checks that more than one unready pod breaks the guard as predicted, unless the
 // drill raises the limit.
-func TestTheGuard(t *testing.T) {
+func TestUnreadyGuard(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		recording string
@@ -246,15 +248,15 @@ func TestTheGuard(t *testing.T) {
 		status    judge.Status
 	}{
 		{"ordered", nil, 1, judge.Held},
-		{"ordered", map[string]float64{statefulsetpartition.Unready: 0}, 1, judge.Broken},
+		{"ordered", map[string]float64{statefulsetpartition.UnreadyGuard: 0}, 1, judge.Broken},
 		{"max-unavailable", nil, 2, judge.Broken},
-		{"max-unavailable", map[string]float64{statefulsetpartition.Unready: 2}, 2, judge.Held},
+		{"max-unavailable", map[string]float64{statefulsetpartition.UnreadyGuard: 2}, 2, judge.Held},
 		{"v1.34.2-max-unavailable", nil, 1, judge.Held},
 		{"stuck-parallel", nil, 1, judge.Held},
 		{"v1.34.2-stuck-parallel", nil, 2, judge.Broken},
 		{"nothing-moves", nil, 0, judge.Held},
 	} {
-		tp := tape{enginetest.Load(t, "testdata/"+c.recording)}
+		tp := editableRecording{enginetest.Load(t, "testdata/"+c.recording)}
 		tp.Header.Guards = c.limits
 		g := tp.Verdict().Guards[0]
 		if g.Status != c.status || g.Worst == nil || *g.Worst != c.worst || g.Expected == nil || *g.Expected != c.worst {
@@ -267,7 +269,7 @@ func TestTheGuard(t *testing.T) {
 }
 
 // TestObservedValues checks the text that passing claims report as observed.
-func TestWhatWasSeen(t *testing.T) {
+func TestObservedValues(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]map[string]string{
 		"max-unavailable": {
@@ -290,10 +292,10 @@ func TestWhatWasSeen(t *testing.T) {
 }
 
 // A quiet period proves nothing if the controller fails the liveness check afterwards.
-func TestAControllerThatDoesNotAnswer(t *testing.T) {
+func TestDeadControllerIsInconclusive(t *testing.T) {
 	t.Parallel()
-	tp := tape{enginetest.Load(t, "testdata/ordered")}
-	for i := len(tp.Facts) - 1; i > tp.StepBegin(workload.StepAsk); i-- {
+	tp := editableRecording{enginetest.Load(t, "testdata/ordered")}
+	for i := len(tp.Facts) - 1; i > tp.StepBegin(workload.StepLivenessCheck); i-- {
 		if o := tp.Facts[i].Object; o != nil && o.Resource == workload.StatefulSets {
 			tp.Drop(i)
 		}

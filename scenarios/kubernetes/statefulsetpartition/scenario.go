@@ -16,7 +16,7 @@ const None = -1
 
 // Params holds the parameters of the statefulset-partition scenario.
 type Params struct {
-	workload.StatefulSet
+	workload.StatefulSetParams
 	ThenPartition int               `json:"thenPartition" min:"-1" max:"1000" doc:"the partition after the first part of the update; -1 leaves it"`
 	Stuck         int               `json:"stuck" min:"-1" max:"49" doc:"ordinal whose pod never becomes ready at v2, upon which the template is rolled back instead of the partition lowered; -1 is none"`
 	Startup       scenario.Duration `json:"startup" doc:"how long a new pod runs before it is ready"`
@@ -46,8 +46,8 @@ func (Scenario) Defaults() any {
 	set := workload.DefaultStatefulSet(5)
 	set.Partition = 2
 	return &Params{
-		StatefulSet: set, ThenPartition: 0, Stuck: None,
-		Startup: scenario.Duration(500 * time.Millisecond), Quiet: workload.Quiet,
+		StatefulSetParams: set, ThenPartition: 0, Stuck: None,
+		Startup: scenario.Duration(500 * time.Millisecond), Quiet: workload.DefaultQuietPeriod,
 	}
 }
 
@@ -57,24 +57,24 @@ func (Scenario) Check(params any, _ map[string]string) error {
 		return nil
 	}
 	if p.Stuck >= p.Replicas {
-		return scenario.Refuse("stuck", "there is no ordinal %d among %d replicas", p.Stuck, p.Replicas)
+		return scenario.NewFieldError("stuck", "there is no ordinal %d among %d replicas", p.Stuck, p.Replicas)
 	}
 	if p.Stuck < p.Partition {
-		return scenario.Refuse("stuck", "ordinal %d is below the partition %d and never gets to v2", p.Stuck, p.Partition)
+		return scenario.NewFieldError("stuck", "ordinal %d is below the partition %d and never gets to v2", p.Stuck, p.Partition)
 	}
 	return nil
 }
 
 // isOrdered reports whether the pod management policy is OrderedReady.
-func (p *Params) ordered() bool { return p.Policy != string(statefulset.Parallel) }
+func (p *Params) isOrdered() bool { return p.Policy != string(statefulset.Parallel) }
 
 // idleTime returns how long nothing must change before the StatefulSet counts as idle. It allows
 // twice the time to replace a pod, in case the machine is busy.
-func (p *Params) rest() time.Duration {
+func (p *Params) idleTime() time.Duration {
 	return 2*(p.Startup.Std()+p.Linger.Std()) + time.Second
 }
 
-func (Scenario) Expected(params any) time.Duration {
+func (Scenario) ExpectedDuration(params any) time.Duration {
 	p := params.(*Params)
 	moved := max(0, p.Replicas-p.Partition)
 	if p.ThenPartition != None {
@@ -82,7 +82,7 @@ func (Scenario) Expected(params any) time.Duration {
 	}
 	total := 5*time.Second + time.Duration(p.Replicas)*300*time.Millisecond + p.Quiet.Std()
 	if p.Stuck != None {
-		total += p.Quiet.Std() + 4*p.rest()
+		total += p.Quiet.Std() + 4*p.idleTime()
 		moved *= 2
 	}
 	return total + time.Duration(moved)*(p.Startup.Std()+p.Linger.Std()+300*time.Millisecond)

@@ -19,7 +19,7 @@ import (
 var versions = []string{"v1.34.2", "v1.35.0", "v1.36.0", "v1.37.2", "v1.99.0"}
 
 // forEachCase calls yield with parameters that cover all branches of the prediction.
-func spread(t *testing.T, yield func(name string, p *Params, in scenario.Input)) {
+func forEachCase(t *testing.T, yield func(name string, p *Params, in scenario.Input)) {
 	t.Helper()
 	n := 0
 	for _, policy := range []statefulset.Policy{statefulset.OrderedReady, statefulset.Parallel} {
@@ -32,10 +32,10 @@ func spread(t *testing.T, yield func(name string, p *Params, in scenario.Input))
 			"no pods":        func(p *Params) { p.Replicas = 0 },
 			"one pod":        func(p *Params) { p.Replicas, p.Partition = 1, 0 },
 			"no start-up":    func(p *Params) { p.Startup = 0 },
-			"two down":       func(p *Params) { p.MaxUnavailable = intorpercent.Share{Value: 2} },
-			"half down":      func(p *Params) { p.MaxUnavailable = intorpercent.Share{Value: 50, Percent: true} },
+			"two down":       func(p *Params) { p.MaxUnavailable = intorpercent.IntOrPercent{Value: 2} },
+			"half down":      func(p *Params) { p.MaxUnavailable = intorpercent.IntOrPercent{Value: 50, Percent: true} },
 			"stuck":          func(p *Params) { p.Stuck = 2 },
-			"stuck and more": func(p *Params) { p.Stuck, p.Partition, p.MaxUnavailable = 3, 1, intorpercent.Share{Value: 2} },
+			"stuck and more": func(p *Params) { p.Stuck, p.Partition, p.MaxUnavailable = 3, 1, intorpercent.IntOrPercent{Value: 2} },
 		} {
 			for _, version := range versions {
 				p := Scenario{}.Defaults().(*Params)
@@ -64,19 +64,19 @@ func predict(t *testing.T, in scenario.Input) judge.Prediction {
 	return p
 }
 
-func TestEveryPredictionReadsDefinedSeriesOnly(t *testing.T) {
+func TestPredictionsUseDefinedSeries(t *testing.T) {
 	t.Parallel()
-	spread(t, func(name string, _ *Params, in scenario.Input) {
+	forEachCase(t, func(name string, _ *Params, in scenario.Input) {
 		p := predict(t, in)
-		scenariotest.ReadsDefinedSeries(t, name, p)
+		scenariotest.CheckSeriesDefined(t, name, p)
 	})
 }
 
-func TestEveryClaimHasItsBasis(t *testing.T) {
+func TestClaimsAreWellFormed(t *testing.T) {
 	t.Parallel()
-	spread(t, func(name string, _ *Params, in scenario.Input) {
+	forEachCase(t, func(name string, _ *Params, in scenario.Input) {
 		p := predict(t, in)
-		scenariotest.HasBasis(t, name, p)
+		scenariotest.CheckWellFormed(t, name, p)
 		if first := p.Tables[0].Rows[0][0]; first != "start" {
 			t.Errorf("%s: the first row is %q", name, first)
 		}
@@ -102,7 +102,7 @@ func predicted(t *testing.T, p judge.Prediction, ids ...string) []string {
 func TestVersionsDiffer(t *testing.T) {
 	t.Parallel()
 	two := Scenario{}.Defaults().(*Params)
-	two.MaxUnavailable = intorpercent.Share{Value: 2}
+	two.MaxUnavailable = intorpercent.IntOrPercent{Value: 2}
 	stuck := Scenario{}.Defaults().(*Params)
 	stuck.Policy, stuck.Partition, stuck.Stuck = string(statefulset.Parallel), 0, 2
 	for version, want := range map[string][]string{
@@ -126,7 +126,7 @@ func TestVersionsDiffer(t *testing.T) {
 func TestBothGatesMustBeOn(t *testing.T) {
 	t.Parallel()
 	p := Scenario{}.Defaults().(*Params)
-	p.MaxUnavailable = intorpercent.Share{Value: 2}
+	p.MaxUnavailable = intorpercent.IntOrPercent{Value: 2}
 	for _, c := range []struct{ server, manager, field, least, notes string }{
 		{"v1.37.2", "v1.37.2", "2", "lowest exactly 3 pods", "[]"},
 		{"v1.37.2", "v1.36.0", "2", "lowest exactly 4 pods",
@@ -156,22 +156,22 @@ func TestTheGuardTakesTheDrillsLimit(t *testing.T) {
 		expected *float64
 	}{
 		{func(*Params) {}, nil, 1, new(1.0)},
-		{func(*Params) {}, map[string]float64{Unready: 0}, 0, new(1.0)},
-		{func(p *Params) { p.MaxUnavailable = intorpercent.Share{Value: 2} }, map[string]float64{Unready: 2}, 2, new(2.0)},
-		{func(p *Params) { p.MaxUnavailable, p.Startup = intorpercent.Share{Value: 2}, 0 }, nil, 1, nil},
+		{func(*Params) {}, map[string]float64{UnreadyGuard: 0}, 0, new(1.0)},
+		{func(p *Params) { p.MaxUnavailable = intorpercent.IntOrPercent{Value: 2} }, map[string]float64{UnreadyGuard: 2}, 2, new(2.0)},
+		{func(p *Params) { p.MaxUnavailable, p.Startup = intorpercent.IntOrPercent{Value: 2}, 0 }, nil, 1, nil},
 		{func(p *Params) { p.Partition, p.ThenPartition = 9, None }, nil, 1, new(0.0)},
 	} {
 		p := Scenario{}.Defaults().(*Params)
 		c.change(p)
 		in := scenario.Input{Params: p, Versions: map[string]string{scenario.Kubernetes: "v1.37.2"}, Guards: c.limits}
 		g := predict(t, in).Guards[0]
-		if g.ID != Unready || g.Limit != c.limit || (g.Expected == nil) != (c.expected == nil) || g.Expected != nil && *g.Expected != *c.expected {
+		if g.ID != UnreadyGuard || g.Limit != c.limit || (g.Expected == nil) != (c.expected == nil) || g.Expected != nil && *g.Expected != *c.expected {
 			t.Errorf("limits %v: %+v", c.limits, g)
 		}
 	}
 }
 
-func TestParametersThatCannotBeUsedAreRefused(t *testing.T) {
+func TestInvalidParametersAreRejected(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(*Params){
 		"<nil>": func(p *Params) { p.Stuck = 4 },
@@ -198,7 +198,7 @@ func TestParametersThatCannotBeUsedAreRefused(t *testing.T) {
 // TestPredictionIsIndependentOfPodTiming terminates and readies pods in random order. The deletion
 // order, each ordinal's revisions, the final state and the minimum number of ready pods must match
 // the prediction.
-func TestOneOrderOnly(t *testing.T) {
+func TestPredictionIsIndependentOfPodTiming(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		p := Scenario{}.Defaults().(*Params)
@@ -206,27 +206,27 @@ func TestOneOrderOnly(t *testing.T) {
 		p.Partition = rapid.IntRange(0, 8).Draw(rt, "partition")
 		p.ThenPartition = rapid.IntRange(None, 8).Draw(rt, "then")
 		p.Policy = rapid.SampledFrom([]string{string(statefulset.OrderedReady), string(statefulset.Parallel)}).Draw(rt, "policy")
-		p.MaxUnavailable = intorpercent.Share{Value: rapid.IntRange(0, 4).Draw(rt, "maxUnavailable")}
+		p.MaxUnavailable = intorpercent.IntOrPercent{Value: rapid.IntRange(0, 4).Draw(rt, "maxUnavailable")}
 		if p.Partition < p.Replicas && rapid.Bool().Draw(rt, "stuck") {
 			p.Stuck = rapid.IntRange(p.Partition, p.Replicas-1).Draw(rt, "which")
 		}
 		version := rapid.SampledFrom(versions).Draw(rt, "version")
 		rules, spec := p.Model(map[string]string{scenario.Kubernetes: version})
-		want := p.play(rules, spec, inOrder)
-		got := p.play(rules, spec, func(w *statefulset.World, stuck func(int, string) bool) { anyOrder(rt, w, stuck) })
-		if !slices.Equal(got.going(), want.going()) {
-			rt.Fatalf("%s: leaving %v, canonical %v\n%s", version, got.going(), want.going(), got.trace)
+		want := p.simulate(rules, spec, settleInOrder)
+		got := p.simulate(rules, spec, func(w *statefulset.World, stuck func(int, string) bool) { anyOrder(rt, w, stuck) })
+		if !slices.Equal(got.deletionOrder(), want.deletionOrder()) {
+			rt.Fatalf("%s: leaving %v, canonical %v\n%s", version, got.deletionOrder(), want.deletionOrder(), got.trace)
 		}
-		if got.trace.LeastReady() != want.trace.LeastReady() {
-			rt.Fatalf("%s: least ready %d, canonical %d\n%s", version, got.trace.LeastReady(), want.trace.LeastReady(), got.trace)
+		if got.trace.MinReady() != want.trace.MinReady() {
+			rt.Fatalf("%s: least ready %d, canonical %d\n%s", version, got.trace.MinReady(), want.trace.MinReady(), got.trace)
 		}
 		for i := range p.Replicas {
 			if g, w := got.trace.RevisionSequence(i), want.trace.RevisionSequence(i); !slices.Equal(g, w) {
 				rt.Fatalf("%s: ordinal %d was %v, canonical %v\n%s", version, i, g, w, got.trace)
 			}
 		}
-		for i, g := range []state{got.staged, got.held, got.final} {
-			if w := []state{want.staged, want.held, want.final}[i]; g.updated() != w.updated() || g.completed() != w.completed() {
+		for i, g := range []snapshot{got.afterUpdate, got.afterRollback, got.final} {
+			if w := []snapshot{want.afterUpdate, want.afterRollback, want.final}[i]; g.updated() != w.updated() || g.completed() != w.completed() {
 				rt.Fatalf("%s: rest %d differs\n%s", version, i, got.trace)
 			}
 		}
@@ -249,7 +249,7 @@ func anyOrder(t *rapid.T, w *statefulset.World, stuck func(int, string) bool) {
 			continue
 		}
 		e := rapid.SampledFrom(fit).Draw(t, "what happens")
-		if err := w.Tell(e.Kind, e.Ordinal); err != nil {
+		if err := w.ApplyPodEvent(e.Kind, e.Ordinal); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -270,7 +270,7 @@ func waiting(w *statefulset.World, stuck func(int, string) bool) []statefulset.E
 }
 
 // TestPodStateEvents checks that changes of a pod's state are converted to the right model events.
-func TestStatesOfPods(t *testing.T) {
+func TestPodStateEvents(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ from, to, want string }{
 		{workload.NoPod, "v2?", "[add 3 at v2]"},

@@ -3,10 +3,10 @@ package workload
 import "context"
 
 // An Action is one part of a script.
-type Act func(ctx context.Context) error
+type Action func(ctx context.Context) error
 
 // RunInOrder runs the actions in order and stops at the first error.
-func InOrder(ctx context.Context, acts ...Act) error {
+func RunInOrder(ctx context.Context, acts ...Action) error {
 	for _, act := range acts {
 		if err := act(ctx); err != nil {
 			return err
@@ -16,6 +16,6 @@ func InOrder(ctx context.Context, acts ...Act) error {
 }
 
 // Step wraps do in a named, recorded step.
-func (s *Script) Step(name string, do Act) Act {
-	return func(ctx context.Context) error { return s.Stage.Step(ctx, name, do) }
+func (s *DeploymentScript) Step(name string, do Action) Action {
+	return func(ctx context.Context) error { return s.Driver.RunStep(ctx, name, do) }
 }

@@ -14,14 +14,14 @@ import (
 )
 
 // ClaimBuilder builds claims about one Deployment from the model of one Kubernetes version.
-type Key struct {
-	Deployment Deployment
+type ClaimBuilder struct {
+	Deployment DeploymentParams
 	// Versions lists the pod template versions that the drill applies, in order.
 	Versions []string
 	Rules    deployment.Rules
 	// TerminationTime is how long a real pod may take to terminate, in addition to the linger
 	// parameter.
-	Ending time.Duration
+	TerminationTime time.Duration
 	// NoPods is true if the run never has a pod, so that claims about pods are omitted.
 	NoPods bool
 	on     cluster.Capabilities
@@ -29,26 +29,26 @@ type Key struct {
 
 // NewClaimBuilder returns a builder that uses the model for the run's kube-controller-manager
 // version.
-func NewKey(d Deployment, in scenario.Input, versions ...string) Key {
+func NewClaimBuilder(d DeploymentParams, in scenario.Input, versions ...string) ClaimBuilder {
 	version := scenario.ControllerManagerVersion(in.Versions)
 	rules, _ := deployment.RulesFor(version)
-	return Key{Deployment: d, Versions: versions, Rules: rules, on: in.On}
+	return ClaimBuilder{Deployment: d, Versions: versions, Rules: rules, on: in.Capabilities}
 }
 
 // BasePrediction returns a prediction with the model name, series definitions and chart, but no
 // claims.
-func (k Key) Prediction() judge.Prediction {
+func (k ClaimBuilder) BasePrediction() judge.Prediction {
 	out := judge.Prediction{
 		Model:       "deployment " + string(k.Rules.Group),
 		Definitions: Definitions(k.Versions...),
 		Chart:       k.chart(),
 	}
-	out.Notes = k.Deployment.Origin.Remarks()
+	out.Notes = k.Deployment.Origin.PredictionNotes()
 	return out
 }
 
 // SourceRefs returns the Kubernetes source locations of the rules in the modelled version.
-func (k Key) Basis(rules ...deployment.Rule) []string {
+func (k ClaimBuilder) SourceRefs(rules ...deployment.Rule) []string {
 	var out []string
 	for _, r := range rules {
 		if b := k.Rules.Basis(r); b.Line > 0 {
@@ -59,66 +59,66 @@ func (k Key) Basis(rules ...deployment.Rule) []string {
 }
 
 // bound claims that the minimum or maximum of a series lies between low and high.
-func (k Key) bound(id, sentence, of string, extreme judge.Extreme, low, high float64, window series.Window, rules ...deployment.Rule) judge.Claim {
+func (k ClaimBuilder) bound(id, sentence, of string, extreme judge.Extreme, low, high float64, window series.Window, rules ...deployment.Rule) judge.Claim {
 	return judge.Claim{
-		ID: id, Sentence: sentence, Basis: k.Basis(rules...),
+		ID: id, Sentence: sentence, Basis: k.SourceRefs(rules...),
 		Check: judge.Bound{Of: of, Extreme: extreme, Low: low, High: high, Unit: "pods", Window: window},
 	}
 }
 
 // MaxPodsClaim claims that the sum of spec.replicas over all ReplicaSets never exceeds upper.
-func (k Key) Ceiling(most int, window series.Window) judge.Claim {
-	return k.bound("ceiling", fmt.Sprintf("all ReplicaSets together never want more than %d pods", most),
-		Total, judge.Greatest, float64(k.Deployment.Replicas), float64(most), window, deployment.RuleFenceposts, deployment.RuleNewSize)
+func (k ClaimBuilder) MaxPodsClaim(upper int, window series.Window) judge.Claim {
+	return k.bound("ceiling", fmt.Sprintf("all ReplicaSets together never want more than %d pods", upper),
+		TotalDesired, judge.Highest, float64(k.Deployment.Replicas), float64(upper), window, deployment.RuleFenceposts, deployment.RuleNewSize)
 }
 
 // MinAvailableClaims claims that the number of available pods never falls below lower, according to
 // both the ReplicaSets' status and the pods themselves.
-func (k Key) Floor(least int, window series.Window) []judge.Claim {
-	if least == 0 { // such a claim could never fail
+func (k ClaimBuilder) MinAvailableClaims(lower int, window series.Window) []judge.Claim {
+	if lower == 0 { // such a claim could never fail
 		return nil
 	}
 	return []judge.Claim{
-		k.bound("floor", fmt.Sprintf("the ReplicaSets never report fewer than %d available pods", least),
-			Available, judge.Least, float64(least), math.Inf(1), window, deployment.RuleFenceposts, deployment.RuleOld),
-		k.bound("floor-pods", fmt.Sprintf("never fewer than %d pods are ready", least),
-			Ready, judge.Least, float64(least), math.Inf(1), window, deployment.RuleFenceposts, deployment.RuleOld, deployment.RulePodOrder),
+		k.bound("floor", fmt.Sprintf("the ReplicaSets never report fewer than %d available pods", lower),
+			Available, judge.Lowest, float64(lower), math.Inf(1), window, deployment.RuleFenceposts, deployment.RuleOld),
+		k.bound("floor-pods", fmt.Sprintf("never fewer than %d pods are ready", lower),
+			Ready, judge.Lowest, float64(lower), math.Inf(1), window, deployment.RuleFenceposts, deployment.RuleOld, deployment.RulePodOrder),
 	}
 }
 
 // ExistingPodsClaim bounds the number of pods, including terminating ones. These do not count
 // against maxSurge, so a rolling update can reach upper + old pods. Only Recreate waits for
 // terminating pods, and only until their containers have exited; a real pod exists a little longer.
-func (k Key) Existing(most, old int, window series.Window) judge.Claim {
+func (k ClaimBuilder) ExistingPodsClaim(upper, old int, window series.Window) judge.Claim {
 	if k.Deployment.Strategy == Recreate && k.on.Has(cluster.Kubelet) {
 		return k.bound("existing", "no more pods than replicas run at any time, terminating ones included",
-			Unfinished, judge.Greatest, float64(k.Deployment.Replicas), float64(k.Deployment.Replicas), window, deployment.RuleRecreateWait)
+			Unfinished, judge.Highest, float64(k.Deployment.Replicas), float64(k.Deployment.Replicas), window, deployment.RuleRecreateWait)
 	}
 	if k.Deployment.Strategy == Recreate {
 		return k.bound("existing", "no more pods than replicas exist at any time, terminating ones included",
-			Existing, judge.Greatest, float64(k.Deployment.Replicas), float64(k.Deployment.Replicas), window, deployment.RuleRecreateWait)
+			Existing, judge.Highest, float64(k.Deployment.Replicas), float64(k.Deployment.Replicas), window, deployment.RuleRecreateWait)
 	}
-	return k.bound("existing", fmt.Sprintf("pods that exist, terminating ones included, may pass the upper fence of %d: no fence counts them", most),
-		Existing, judge.Greatest, float64(k.Deployment.Replicas), float64(most+old), window, deployment.RuleNewSize)
+	return k.bound("existing", fmt.Sprintf("pods that exist, terminating ones included, may pass the upper fence of %d: no fence counts them", upper),
+		Existing, judge.Highest, float64(k.Deployment.Replicas), float64(upper+old), window, deployment.RuleNewSize)
 }
 
 // EarlyCompletionClaim bounds how long old pods keep terminating after the rollout is complete and
 // `kubectl rollout status` has returned.
-func (k Key) DoneEarly(window series.Window) judge.Claim {
+func (k ClaimBuilder) EarlyCompletionClaim(window series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "done-early", Sentence: "from the rollout's completion to the end of its last terminating pod",
-		Basis: append(k.Basis(deployment.RuleComplete), "how long a pod takes to terminate, and what the control loops need"),
+		Basis: append(k.SourceRefs(deployment.RuleComplete), "how long a pod takes to terminate, and what the control loops need"),
 		Check: judge.Within{
-			From: judge.Cond{Series: Done, Op: judge.Equal, Value: series.Number(1)},
+			From: judge.Cond{Series: RolloutDone, Op: judge.Equal, Value: series.Number(1)},
 			To:   judge.Cond{Series: Terminating, Op: judge.Equal, Value: series.Number(0)},
-			Max:  k.Deployment.Linger.Std() + k.Ending + Reaction, Window: window,
+			Max:  k.Deployment.Linger.Std() + k.TerminationTime + MaxReactionTime, Window: window,
 		},
 	}
 }
 
 // SizeSequenceClaims claims the exact sequence of sizes of each ReplicaSet. Use it only if a single
 // order is possible.
-func (k Key) Sequences(orders map[string][]int, window series.Window) []judge.Claim {
+func (k ClaimBuilder) SizeSequenceClaims(orders map[string][]int, window series.Window) []judge.Claim {
 	var out []judge.Claim
 	for _, v := range k.Versions {
 		sizes, ok := orders[v]
@@ -127,62 +127,62 @@ func (k Key) Sequences(orders map[string][]int, window series.Window) []judge.Cl
 		}
 		out = append(out, judge.Claim{
 			ID: "sizes-" + v, Sentence: "the ReplicaSet of " + v + " takes exactly these sizes: no other order is possible",
-			Basis: k.Basis(deployment.RuleNewSize, deployment.RuleUnhealthy, deployment.RuleOld),
-			Check: judge.Sequence{Of: Wanted(v), Want: judge.Numbers(sizes...), Window: window},
+			Basis: k.SourceRefs(deployment.RuleNewSize, deployment.RuleUnhealthy, deployment.RuleOld),
+			Check: judge.Sequence{Of: DesiredReplicasOf(v), Want: judge.Numbers(sizes...), Window: window},
 		})
 	}
 	return out
 }
 
 // FinalValueClaim claims the value of a series at the end of a window.
-func (k Key) Final(id, sentence, of string, want series.Value, window series.Window, rules ...deployment.Rule) judge.Claim {
-	return judge.Claim{ID: id, Sentence: sentence, Basis: k.Basis(rules...), Check: judge.Final{Of: of, Want: want, Window: window}}
+func (k ClaimBuilder) FinalValueClaim(id, sentence, of string, want series.Value, window series.Window, rules ...deployment.Rule) judge.Claim {
+	return judge.Claim{ID: id, Sentence: sentence, Basis: k.SourceRefs(rules...), Check: judge.Final{Of: of, Want: want, Window: window}}
 }
 
 // FinalStateClaims claims that all pods end up at one version and that the Deployment reports a
 // complete rollout.
-func (k Key) Ended(version string, replicas, revision int, window series.Window) []judge.Claim {
+func (k ClaimBuilder) FinalStateClaims(version string, replicas, revision int, window series.Window) []judge.Claim {
 	out := []judge.Claim{
-		k.Final("final-revision", "the Deployment's revision at the end", Revision, series.Text(fmt.Sprint(revision)), window, deployment.RuleRevision),
-		k.Final("final-progressing", "the condition Progressing at the end", Progressing, series.Text("True/NewReplicaSetAvailable"), window, deployment.RuleComplete),
-		k.Final("final-available", "available pods at the end", Available, series.Number(float64(replicas)), window, deployment.RuleNewSize),
+		k.FinalValueClaim("final-revision", "the Deployment's revision at the end", Revision, series.Text(fmt.Sprint(revision)), window, deployment.RuleRevision),
+		k.FinalValueClaim("final-progressing", "the condition Progressing at the end", Progressing, series.Text("True/NewReplicaSetAvailable"), window, deployment.RuleComplete),
+		k.FinalValueClaim("final-available", "available pods at the end", Available, series.Number(float64(replicas)), window, deployment.RuleNewSize),
 	}
 	for _, v := range k.Versions {
 		want := 0
 		if v == version {
 			want = replicas
 		}
-		out = append(out, k.Final("final-"+v, "the wanted size of "+v+" at the end", Wanted(v), series.Number(float64(want)), window, deployment.RuleOld))
+		out = append(out, k.FinalValueClaim("final-"+v, "the wanted size of "+v+" at the end", DesiredReplicasOf(v), series.Number(float64(want)), window, deployment.RuleOld))
 	}
-	return append(out, k.endedPods(version, replicas, window)...)
+	return append(out, k.finalPodClaims(version, replicas, window)...)
 }
 
 // finalPodClaims claims that the pods themselves match the final status of the ReplicaSets.
-func (k Key) endedPods(version string, replicas int, window series.Window) []judge.Claim {
+func (k ClaimBuilder) finalPodClaims(version string, replicas int, window series.Window) []judge.Claim {
 	if k.NoPods {
 		return []judge.Claim{{
-			ID: "no-pods", Sentence: "no pod ever exists", Basis: k.Basis(deployment.RuleNewSize),
-			Check: judge.Sequence{Of: Existing, Witness: Replicas, Window: window},
+			ID: "no-pods", Sentence: "no pod ever exists", Basis: k.SourceRefs(deployment.RuleNewSize),
+			Check: judge.Sequence{Of: Existing, LivenessSeries: Replicas, Window: window},
 		}}
 	}
 	n := series.Number(float64(replicas))
 	return []judge.Claim{
-		k.Final("final-ready", "pods of "+version+" that are ready at the end", ReadyOf(version), n, window, deployment.RuleComplete),
-		k.Final("final-existing", "pods that exist at the end, terminating ones included", Existing, n, window, deployment.RuleOld),
+		k.FinalValueClaim("final-ready", "pods of "+version+" that are ready at the end", ReadyOf(version), n, window, deployment.RuleComplete),
+		k.FinalValueClaim("final-existing", "pods that exist at the end, terminating ones included", Existing, n, window, deployment.RuleOld),
 	}
 }
 
 // RevisionClaims claims that each version has one ReplicaSet, and which revision numbers it takes.
 // The scenario "revisions" covers the cleanup of old ReplicaSets.
-func (k Key) Numbered(window series.Window, revisions map[string][]int) []judge.Claim {
+func (k ClaimBuilder) RevisionClaims(window series.Window, revisions map[string][]int) []judge.Claim {
 	var out []judge.Claim
 	for _, v := range k.Versions {
 		out = append(out, judge.Claim{
-			ID: "revisions-" + v, Sentence: "the ReplicaSet of " + v + " has exactly these revisions, 0 before it exists", Basis: k.Basis(deployment.RuleRevision),
+			ID: "revisions-" + v, Sentence: "the ReplicaSet of " + v + " has exactly these revisions, 0 before it exists", Basis: k.SourceRefs(deployment.RuleRevision),
 			Check: judge.Sequence{Of: RevisionOf(v), Want: judge.Numbers(revisions[v]...), Window: window},
 		}, judge.Claim{
-			ID: "one-set-" + v, Sentence: "there is never a second ReplicaSet of " + v, Basis: k.Basis(deployment.RuleTemplate),
-			Check: judge.Bound{Of: Sets(v), Extreme: judge.Greatest, Low: 1, High: 1, Window: window},
+			ID: "one-set-" + v, Sentence: "there is never a second ReplicaSet of " + v, Basis: k.SourceRefs(deployment.RuleTemplate),
+			Check: judge.Bound{Of: ReplicaSetCountOf(v), Extreme: judge.Highest, Low: 1, High: 1, Window: window},
 		})
 	}
 	return out
@@ -190,12 +190,12 @@ func (k Key) Numbered(window series.Window, revisions map[string][]int) []judge.
 
 // SteadyStateClaim claims that the Deployment stays unchanged for d after the script, while the
 // controller is alive.
-func (k Key) Still(d time.Duration) judge.Claim {
-	of := []string{Total, Progressing, Revision}
+func (k ClaimBuilder) SteadyStateClaim(d time.Duration) judge.Claim {
+	of := []string{TotalDesired, Progressing, Revision}
 	for _, v := range k.Versions {
-		of = append(of, Wanted(v))
+		of = append(of, DesiredReplicasOf(v))
 		if !k.NoPods {
-			of = append(of, LiveOf(v), ReadyOf(v))
+			of = append(of, NonTerminatingOf(v), ReadyOf(v))
 		}
 	}
 	return QuietClaim(of, d)
@@ -209,23 +209,23 @@ func QuietClaim(of []string, d time.Duration) judge.Claim {
 		Basis: []string{"no rule of the model has anything left to do"},
 		Check: judge.Quiet{
 			Of: of, For: d, Window: series.Window{From: StepQuiet, To: StepQuiet},
-			Proof: &judge.Proof{
-				Cond:   judge.Cond{Series: Answered, Op: judge.Equal, Value: series.Number(1)},
-				Window: series.Window{From: StepAsk, To: StepAsk},
+			Proof: &judge.LivenessProof{
+				Cond:   judge.Cond{Series: LivenessConfirmed, Op: judge.Equal, Value: series.Number(1)},
+				Window: series.Window{From: StepLivenessCheck, To: StepLivenessCheck},
 			},
 		},
 	}
 }
 
-func (k Key) chart() judge.Chart {
+func (k ClaimBuilder) chart() judge.Chart {
 	c := judge.Chart{Window: series.Window{From: StepUpdate, To: StepQuiet}}
 	sizes := judge.Panel{Title: "wanted by the ReplicaSets", Unit: "pods"}
 	ready := judge.Panel{Title: "ready", Unit: "pods"}
 	for _, v := range k.Versions {
-		sizes.Lines = append(sizes.Lines, judge.Line{Series: Wanted(v), Label: v})
+		sizes.Lines = append(sizes.Lines, judge.Line{Series: DesiredReplicasOf(v), Label: v})
 		ready.Lines = append(ready.Lines, judge.Line{Series: ReadyOf(v), Label: v})
 	}
-	sizes.Lines = append(sizes.Lines, judge.Line{Series: Total, Label: "total"})
+	sizes.Lines = append(sizes.Lines, judge.Line{Series: TotalDesired, Label: "total"})
 	ready.Lines = append(ready.Lines, judge.Line{Series: Ready, Label: "total"})
 	c.Panels = append(c.Panels, sizes, ready, judge.Panel{Title: "pods that exist", Unit: "pods", Lines: []judge.Line{
 		{Series: Existing, Label: "existing"}, {Series: Terminating, Label: "terminating"}, {Series: Available, Label: "available by status"},
@@ -235,7 +235,7 @@ func (k Key) chart() judge.Chart {
 
 // PodBoundsTable shows the effect of maxSurge and maxUnavailable at several replica counts, to help
 // users choose them.
-func (k Key) FenceTable(sizes ...int) judge.Table {
+func (k ClaimBuilder) PodBoundsTable(sizes ...int) judge.Table {
 	t := judge.Table{
 		Title: fmt.Sprintf("fences of maxSurge %s and maxUnavailable %s; pods that terminate count in none (ask with linger)", k.Deployment.MaxSurge, k.Deployment.MaxUnavailable),
 		Head:  []string{"replicas", "surge", "unavailable", "least available", "most wanted", "old pods go"},
@@ -245,18 +245,18 @@ func (k Key) FenceTable(sizes ...int) judge.Table {
 		d.Replicas = n
 		surge, unavailable := deployment.Fenceposts(n, d.MaxSurge, d.MaxUnavailable)
 		unavailable = min(unavailable, n)
-		least, most := d.Fences()
+		lower, upper := d.PodBounds()
 		first := "only after new ones are available"
 		if unavailable > 0 {
 			first = fmt.Sprintf("up to %d at once, before any new one is available", unavailable)
 		}
-		t.Rows = append(t.Rows, []string{fmt.Sprint(n), fmt.Sprint(surge), fmt.Sprint(unavailable), fmt.Sprint(least), fmt.Sprint(most), first})
+		t.Rows = append(t.Rows, []string{fmt.Sprint(n), fmt.Sprint(surge), fmt.Sprint(unavailable), fmt.Sprint(lower), fmt.Sprint(upper), first})
 	}
 	return t
 }
 
 // TraceTable shows the model's canonical run, with one row per event.
-func (k Key) TraceTable(trace deployment.Trace) judge.Table {
+func (k ClaimBuilder) TraceTable(trace deployment.Trace) judge.Table {
 	t := judge.Table{Title: "one run of the model, the pods becoming available one by one", Head: []string{"event"}}
 	for _, v := range k.Versions {
 		t.Head = append(t.Head, v+" wanted", v+" available")
@@ -281,20 +281,20 @@ func elide(rows [][]string) [][]string {
 	return slices.Concat(rows[:head], [][]string{gap}, rows[len(rows)-tail:])
 }
 
-func written(w deployment.Write) string {
+func formatWrite(w deployment.Write) string {
 	if w.Why == deployment.RuleCreate {
 		return fmt.Sprintf("%s made with %d", w.Version, w.To)
 	}
 	return fmt.Sprintf("%s %d → %d", w.Version, w.From, w.To)
 }
 
-func (k Key) traceRow(row deployment.Row) []string {
+func (k ClaimBuilder) traceRow(row deployment.Row) []string {
 	event := row.Event
 	for i, w := range row.Writes {
 		if i > 0 || event != "" {
 			event += ", "
 		}
-		event += written(w)
+		event += formatWrite(w)
 	}
 	out := []string{event}
 	for _, v := range k.Versions {
@@ -307,36 +307,36 @@ func (k Key) traceRow(row deployment.Row) []string {
 // MaxReactionTime is the time allowed between a cause and its recorded effect. It covers the
 // watches, queues and writes of the Deployment and ReplicaSet controllers, the scheduler and kwok
 // on a busy machine. The scenario pages list the measured times.
-const Reaction = 5 * time.Second
+const MaxReactionTime = 5 * time.Second
 
 // MaxPodStartTime is the time allowed from a pod's binding to its readiness, excluding the
 // application's own startup. It covers the sandbox, the container and a probe period of one second.
 // In the drill "shutdown", pods took 0.2 to 1.9 s from the Scheduled event to the Ready condition
 // (results/baselines/shutdown/*); a busy machine can take many times longer.
-const PodStart = 15 * time.Second
+const MaxPodStartTime = 15 * time.Second
 
 // OldPodRemovedLastClaim claims that no v1 pod is deleted before a v2 pod is available.
-func (k Key) OldGoesLast(window series.Window) judge.Claim {
+func (k ClaimBuilder) OldPodRemovedLastClaim(window series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "old-goes-last", Sentence: "the old pod is given up only after the new one is available",
-		Basis: k.Basis(deployment.RuleOld, deployment.RuleFenceposts),
+		Basis: k.SourceRefs(deployment.RuleOld, deployment.RuleFenceposts),
 		Check: judge.Extremum{
-			Of: Missing, While: judge.Cond{Series: AvailableOf(V2), Op: judge.Less, Value: series.Number(1)},
+			Of: MissingOldPods, While: judge.Cond{Series: AvailableOf(V2), Op: judge.Less, Value: series.Number(1)},
 			Want: 0, Window: window,
 		},
 	}
 }
 
 // NoReadyPodClaim claims that there is a moment without a ready pod.
-func (k Key) NoneReady(window series.Window) judge.Claim {
-	return k.bound("none-ready", "there is an instant without a ready pod", Ready, judge.Least, 0, 0, window, deployment.RuleFenceposts, deployment.RuleOld)
+func (k ClaimBuilder) NoReadyPodClaim(window series.Window) judge.Claim {
+	return k.bound("none-ready", "there is an instant without a ready pod", Ready, judge.Lowest, 0, 0, window, deployment.RuleFenceposts, deployment.RuleOld)
 }
 
 // OutageDurationClaim claims that the period without a ready pod lasts between low and high.
-func (k Key) Outage(low, high time.Duration, window series.Window) judge.Claim {
+func (k ClaimBuilder) OutageDurationClaim(low, high time.Duration, window series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "outage", Sentence: "there is an outage, from the first instant without a ready pod to the next ready one",
-		Basis: append(k.Basis(deployment.RuleFenceposts, deployment.RuleOld), "the new pod's start-up, and what the control loops need"),
+		Basis: append(k.SourceRefs(deployment.RuleFenceposts, deployment.RuleOld), "the new pod's start-up, and what the control loops need"),
 		Check: judge.Within{
 			From: judge.Cond{Series: Ready, Op: judge.Less, Value: series.Number(1)},
 			To:   judge.Cond{Series: Ready, Op: judge.GreaterEqual, Value: series.Number(1)},
@@ -346,18 +346,18 @@ func (k Key) Outage(low, high time.Duration, window series.Window) judge.Claim {
 }
 
 // AlwaysZeroClaim claims that a series stays at 0 throughout the window.
-func (k Key) Never(id, sentence, of string, window series.Window, rules ...deployment.Rule) judge.Claim {
-	return judge.Claim{ID: id, Sentence: sentence, Basis: k.Basis(rules...), Check: judge.Always{
+func (k ClaimBuilder) AlwaysZeroClaim(id, sentence, of string, window series.Window, rules ...deployment.Rule) judge.Claim {
+	return judge.Claim{ID: id, Sentence: sentence, Basis: k.SourceRefs(rules...), Check: judge.Always{
 		Cond: judge.Cond{Series: of, Op: judge.Equal, Value: series.Number(0)}, Window: window,
 	}}
 }
 
 // DelayClaim bounds the time from the series from reaching 1 to the series to reaching 1.
-func (k Key) Took(id, sentence, from, to string, low, high time.Duration, window series.Window, rules ...deployment.Rule) judge.Claim {
+func (k ClaimBuilder) DelayClaim(id, sentence, from, to string, low, high time.Duration, window series.Window, rules ...deployment.Rule) judge.Claim {
 	one := func(of string) judge.Cond {
 		return judge.Cond{Series: of, Op: judge.GreaterEqual, Value: series.Number(1)}
 	}
-	return judge.Claim{ID: id, Sentence: sentence, Basis: k.Basis(rules...), Check: judge.Within{
+	return judge.Claim{ID: id, Sentence: sentence, Basis: k.SourceRefs(rules...), Check: judge.Within{
 		From: one(from), To: one(to), Min: low, Max: high, Window: window,
 	}}
 }

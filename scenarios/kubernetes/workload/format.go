@@ -10,17 +10,17 @@ import (
 
 // FormattedCheck wraps a check and formats its values for display, such as "yes" for 1. The
 // comparison is unchanged.
-type Worded struct {
+type FormattedCheck struct {
 	judge.Check
-	Words func(value string) string
+	Format func(value string) string
 }
 
-func (w Worded) Predicted() string { return w.say(w.Check.Predicted()) }
+func (w FormattedCheck) Predicted() string { return w.formatSequence(w.Check.Predicted()) }
 
-func (w Worded) Eval(set *series.Set) (judge.Finding, error) {
+func (w FormattedCheck) Eval(set *series.Set) (judge.Finding, error) {
 	f, err := w.Check.Eval(set)
 	if f.Status == judge.Held || f.Status == judge.Broken { // other statuses have no observed value
-		f.Observed = w.say(f.Observed)
+		f.Observed = w.formatSequence(f.Observed)
 	}
 	return f, err
 }
@@ -28,16 +28,16 @@ func (w Worded) Eval(set *series.Set) (judge.Finding, error) {
 const arrow = " → "
 
 // formatSequence formats each value of an arrow-separated sequence.
-func (w Worded) say(text string) string {
+func (w FormattedCheck) formatSequence(text string) string {
 	values := strings.Split(text, arrow)
 	for i, v := range values {
-		values[i] = w.Words(v)
+		values[i] = w.Format(v)
 	}
 	return strings.Join(values, arrow)
 }
 
 // FormatBool returns a formatter that prints zero for 0 and one for 1.
-func Instead(zero, one string) func(value string) string {
+func FormatBool(zero, one string) func(value string) string {
 	return func(value string) string {
 		switch value {
 		case "0":
@@ -50,10 +50,10 @@ func Instead(zero, one string) func(value string) string {
 }
 
 // FormatYesNo prints "no" for 0 and "yes" for 1.
-var YesNo = Instead("no", "yes")
+var FormatYesNo = FormatBool("no", "yes")
 
 // FormatWithUnit returns a formatter that appends a unit to a number: "1 pod", "2 pods".
-func In(units string) func(value string) string {
+func FormatWithUnit(units string) func(value string) string {
 	return func(value string) string {
 		if value == "1" {
 			return "1 " + strings.TrimSuffix(units, "s")
@@ -64,7 +64,7 @@ func In(units string) func(value string) string {
 
 // FormatAlways returns a formatter for a judge.Always check. It prints words if the condition held,
 // and otherwise inserts the value into the format string.
-func Stays(words, otherwise string) func(value string) string {
+func FormatAlways(words, otherwise string) func(value string) string {
 	return func(value string) string {
 		if strings.HasPrefix(value, "always") {
 			return words

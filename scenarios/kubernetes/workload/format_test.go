@@ -9,33 +9,33 @@ import (
 )
 
 // constantCheck is a check that predicts and observes the same text.
-type said struct {
+type constantCheck struct {
 	judge.Check
 	text   string
 	status judge.Status
 }
 
-func (s said) Predicted() string { return s.text }
+func (s constantCheck) Predicted() string { return s.text }
 
-func (s said) Eval(*series.Set) (judge.Finding, error) {
+func (s constantCheck) Eval(*series.Set) (judge.Finding, error) {
 	return judge.Finding{Status: s.status, Observed: s.text}, nil
 }
 
-func TestValuesInWords(t *testing.T) {
+func TestFormattedCheck(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		words      func(string) string
 		text, want string
 	}{
-		{workload.YesNo, "1", "yes"},
-		{workload.YesNo, "0 → 1 → 2", "no → yes → 2"},
-		{workload.In("pods"), "1", "1 pod"},
-		{workload.In("pods"), "0 → 12", "0 pods → 12 pods"},
-		{workload.Stays("untouched", "%s of 2 left"), "always = 2", "untouched"},
-		{workload.Stays("untouched", "%s of 2 left"), "always", "untouched"},
-		{workload.Stays("untouched", "%s of 2 left"), "1", "1 of 2 left"},
+		{workload.FormatYesNo, "1", "yes"},
+		{workload.FormatYesNo, "0 → 1 → 2", "no → yes → 2"},
+		{workload.FormatWithUnit("pods"), "1", "1 pod"},
+		{workload.FormatWithUnit("pods"), "0 → 12", "0 pods → 12 pods"},
+		{workload.FormatAlways("untouched", "%s of 2 left"), "always = 2", "untouched"},
+		{workload.FormatAlways("untouched", "%s of 2 left"), "always", "untouched"},
+		{workload.FormatAlways("untouched", "%s of 2 left"), "1", "1 of 2 left"},
 	} {
-		w := workload.Worded{Check: said{text: c.text, status: judge.Held}, Words: c.words}
+		w := workload.FormattedCheck{Check: constantCheck{text: c.text, status: judge.Held}, Format: c.words}
 		if got := w.Predicted(); got != c.want {
 			t.Errorf("predicted %q is said as %q, want %q", c.text, got, c.want)
 		}
@@ -43,7 +43,7 @@ func TestValuesInWords(t *testing.T) {
 			t.Errorf("observed %q is said as %q, want %q", c.text, f.Observed, c.want)
 		}
 	}
-	none := workload.Worded{Check: said{text: "-", status: judge.Inconclusive}, Words: workload.In("pods")}
+	none := workload.FormattedCheck{Check: constantCheck{text: "-", status: judge.Inconclusive}, Format: workload.FormatWithUnit("pods")}
 	if f, _ := none.Eval(nil); f.Observed != "-" {
 		t.Errorf("nothing observed is said as %q", f.Observed)
 	}

@@ -13,19 +13,19 @@ import (
 // from a stale ReplicaSet and can exceed them. The claim "moves" allows for that, and these guards
 // decide whether it was safe.
 const (
-	CeilingGuard = "ceiling"
-	ShortGuard   = "short"
+	MaxPodsGuard   = "ceiling"
+	ShortfallGuard = "short"
 )
 
 // OutageGuard names the guard, and its series, that detects moments without a ready pod.
-const Gap = "gap"
+const OutageGuard = "gap"
 
 // OutageDescription describes OutageGuard to users.
-const GapSentence = "1 while no pod is ready; by default never"
+const OutageDescription = "1 while no pod is ready; by default never"
 
 // OutageDefinition defines the series that OutageGuard limits.
-func GapDefinition() series.Definition {
-	return series.Definition{Name: Gap, Doc: "1 while no pod is ready", Derive: &series.Derived{
+func OutageDefinition() series.Definition {
+	return series.Definition{Name: OutageGuard, Doc: "1 while no pod is ready", Derive: &series.Derived{
 		Inputs: []string{Ready}, Value: func(in []float64) float64 {
 			if in[0] > 0 {
 				return 0
@@ -36,37 +36,37 @@ func GapDefinition() series.Definition {
 }
 
 // GuardDescriptions maps the ids of the rolling update guards to their descriptions.
-func GuardNames() map[string]string {
+func GuardDescriptions() map[string]string {
 	return map[string]string{
-		CeilingGuard: "pods that all ReplicaSets want together; by default replicas + surge",
-		ShortGuard:   "available pods that are missing below replicas - unavailable; by default none",
+		MaxPodsGuard:   "pods that all ReplicaSets want together; by default replicas + surge",
+		ShortfallGuard: "available pods that are missing below replicas - unavailable; by default none",
 	}
 }
 
 // ShortfallDefinition defines the series that ShortfallGuard limits.
-func ShortDefinition(least int) series.Definition {
-	return series.Definition{Name: Short, Unit: "pods", Doc: "available pods that are missing below the lower fence", Derive: &series.Derived{
-		Inputs: []string{Available}, Value: func(in []float64) float64 { return max(0, float64(least)-in[0]) },
+func ShortfallDefinition(lower int) series.Definition {
+	return series.Definition{Name: Shortfall, Unit: "pods", Doc: "available pods that are missing below the lower fence", Derive: &series.Derived{
+		Inputs: []string{Available}, Value: func(in []float64) float64 { return max(0, float64(lower)-in[0]) },
 	}}
 }
 
 // RequestedGuards is like Guards but returns only the guards for which the drill sets a limit. Use
 // it when claims already cover the same bounds.
-func (k Key) GuardsOf(limits map[string]float64, most int, window series.Window) []judge.Guard {
-	return slices.DeleteFunc(k.Guards(limits, most, window), func(g judge.Guard) bool {
-		_, asked := limits[g.ID]
-		return !asked
+func (k ClaimBuilder) RequestedGuards(limits map[string]float64, upper int, window series.Window) []judge.Guard {
+	return slices.DeleteFunc(k.Guards(limits, upper, window), func(g judge.Guard) bool {
+		_, requested := limits[g.ID]
+		return !requested
 	})
 }
 
 // Guards returns guards for the maxSurge and maxUnavailable bounds. The prediction must include
 // ShortfallDefinition.
-func (k Key) Guards(limits map[string]float64, most int, window series.Window) []judge.Guard {
-	names := GuardNames()
+func (k ClaimBuilder) Guards(limits map[string]float64, upper int, window series.Window) []judge.Guard {
+	names := GuardDescriptions()
 	return []judge.Guard{
-		{ID: CeilingGuard, Sentence: names[CeilingGuard], Basis: k.Basis(deployment.RuleFenceposts), Series: Total,
-			Limit: judge.LimitOf(limits, CeilingGuard, float64(most)), Expected: new(float64(most)), Window: window},
-		{ID: ShortGuard, Sentence: names[ShortGuard], Basis: k.Basis(deployment.RuleFenceposts), Series: Short,
-			Limit: judge.LimitOf(limits, ShortGuard, 0), Expected: new(0.0), Window: window},
+		{ID: MaxPodsGuard, Sentence: names[MaxPodsGuard], Basis: k.SourceRefs(deployment.RuleFenceposts), Series: TotalDesired,
+			Limit: judge.LimitOf(limits, MaxPodsGuard, float64(upper)), Expected: new(float64(upper)), Window: window},
+		{ID: ShortfallGuard, Sentence: names[ShortfallGuard], Basis: k.SourceRefs(deployment.RuleFenceposts), Series: Shortfall,
+			Limit: judge.LimitOf(limits, ShortfallGuard, 0), Expected: new(0.0), Window: window},
 	}
 }

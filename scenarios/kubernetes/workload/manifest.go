@@ -23,13 +23,13 @@ import (
 )
 
 // DeploymentSource is embedded in parameters that can be read from a user's Deployment manifest.
-type OwnDeployment struct {
+type DeploymentSource struct {
 	File   string  `json:"deployment,omitempty" doc:"manifest of a Deployment of your own: FILE, - for standard input, or FILE#NAMESPACE/NAME for one of several; it says what the parameters below are that nobody sets, with the budget and the autoscaler beside it"`
 	Origin *Origin `json:"origin,omitempty" derived:"yes"`
 }
 
 // StatefulSetSource is embedded in parameters that can be read from a user's StatefulSet manifest.
-type OwnStatefulSet struct {
+type StatefulSetSource struct {
 	File   string  `json:"statefulset,omitempty" doc:"manifest of a StatefulSet of your own: FILE, - for standard input, or FILE#NAMESPACE/NAME for one of several; it says what the parameters below are that nobody sets"`
 	Origin *Origin `json:"origin,omitempty" derived:"yes"`
 }
@@ -37,7 +37,7 @@ type OwnStatefulSet struct {
 // Origin identifies the manifest that parameter values were read from.
 type Origin struct {
 	// Description names the object and its file, such as "shop/web of web.yaml:1".
-	Of string `json:"of"`
+	Description string `json:"of"`
 	// Fields maps each parameter that the manifest set to the field it came from.
 	Fields map[string]string `json:"fields"`
 	Notes  []string          `json:"notes,omitempty"`
@@ -45,26 +45,26 @@ type Origin struct {
 
 // PredictionNotes returns notes that name the manifest behind a prediction. It returns nil if o is
 // nil.
-func (o *Origin) Remarks() []string {
+func (o *Origin) PredictionNotes() []string {
 	if o == nil {
 		return nil
 	}
-	return append([]string{"values are those of " + o.Of}, o.Notes...)
+	return append([]string{"values are those of " + o.Description}, o.Notes...)
 }
 
 // manifestParams is implemented by parameters that can be read from a manifest.
-type owner interface {
+type manifestParams interface {
 	own() (kind, file string, origin **Origin)
 }
 
-func (o *OwnDeployment) own() (string, string, **Origin)  { return "Deployment", o.File, &o.Origin }
-func (o *OwnStatefulSet) own() (string, string, **Origin) { return "StatefulSet", o.File, &o.Origin }
+func (o *DeploymentSource) own() (string, string, **Origin)  { return "Deployment", o.File, &o.Origin }
+func (o *StatefulSetSource) own() (string, string, **Origin) { return "StatefulSet", o.File, &o.Origin }
 
 // LoadManifest reads the manifest that params names, if any, and fills in the parameters that the
 // user did not set. The given function reports whether the user set a parameter, and the directory
 // of the file that set it.
-func Load(params any, given func(param string) (dir string, ok bool)) error {
-	o, ok := params.(owner)
+func LoadManifest(params any, given func(param string) (dir string, ok bool)) error {
+	o, ok := params.(manifestParams)
 	if !ok {
 		return nil
 	}
@@ -74,23 +74,23 @@ func Load(params any, given func(param string) (dir string, ok bool)) error {
 	}
 	param := strings.ToLower(kind)
 	dir, _ := given(param)
-	r, err := find(kind, file, dir)
-	if err == nil && manifest.Text(r.object.Object, "spec", "updateStrategy", "type") == string(appsv1.OnDeleteStatefulSetStrategyType) {
-		err = fmt.Errorf("%s: spec.updateStrategy.type: with OnDelete nothing is updated before somebody deletes pods, and this scenario is about RollingUpdate", r.Of)
+	r, err := findWorkload(kind, file, dir)
+	if err == nil && manifest.StringAt(r.object.Object, "spec", "updateStrategy", "type") == string(appsv1.OnDeleteStatefulSetStrategyType) {
+		err = fmt.Errorf("%s: spec.updateStrategy.type: with OnDelete nothing is updated before somebody deletes pods, and this scenario is about RollingUpdate", r.Description)
 	}
-	if err == nil && manifest.Text(r.object.Object, "spec", "updateStrategy", "type") == string(appsv1.RecreateStatefulSetStrategyType) {
+	if err == nil && manifest.StringAt(r.object.Object, "spec", "updateStrategy", "type") == string(appsv1.RecreateStatefulSetStrategyType) {
 		err = fmt.Errorf("%s: spec.updateStrategy.type: Recreate (enabled by default from Kubernetes 1.38 on) is not modelled: "+
-			"it stops all pods on every update. Use RollingUpdate to run this scenario", r.Of)
+			"it stops all pods on every update. Use RollingUpdate to run this scenario", r.Description)
 	}
-	if _, said := given("maxReplicas"); err == nil && !said && r.Values["maxReplicas"] == nil &&
-		slices.ContainsFunc(scenario.Describe(params), func(p scenario.Param) bool { return p.Name == "maxReplicas" }) {
-		err = fmt.Errorf("%s: no autoscaler stands beside it: name the directory that has both, or set maxReplicas", r.Of)
+	if _, specified := given("maxReplicas"); err == nil && !specified && r.Values["maxReplicas"] == nil &&
+		slices.ContainsFunc(scenario.DescribeParams(params), func(p scenario.Param) bool { return p.Name == "maxReplicas" }) {
+		err = fmt.Errorf("%s: no autoscaler stands beside it: name the directory that has both, or set maxReplicas", r.Description)
 	}
 	if err == nil {
-		r.Fields, err = r.Fill(params, func(param string) bool { _, ok := given(param); return ok })
+		r.Fields, err = r.FillParams(params, func(param string) bool { _, ok := given(param); return ok })
 	}
 	if err != nil {
-		return scenario.Refuse(param, "%v", err)
+		return scenario.NewFieldError(param, "%v", err)
 	}
 	*origin = &r.Origin
 	return nil
@@ -98,8 +98,8 @@ func Load(params any, given func(param string) (dir string, ok bool)) error {
 
 // LocateFieldError adds the manifest's location to a FieldError about a parameter that came from
 // the manifest. It returns other errors unchanged.
-func Blame(params any, err error) error {
-	o, ok := params.(owner)
+func LocateFieldError(params any, err error) error {
+	o, ok := params.(manifestParams)
 	bad, isField := errors.AsType[*scenario.FieldError](err)
 	if !ok || !isField {
 		return err
@@ -108,7 +108,7 @@ func Blame(params any, err error) error {
 	if *origin == nil || (*origin).Fields[bad.Field] == "" {
 		return err
 	}
-	return scenario.Refuse(strings.ToLower(kind), "%s: %s: %s", (*origin).Of, (*origin).Fields[bad.Field], bad.Msg)
+	return scenario.NewFieldError(strings.ToLower(kind), "%s: %s: %s", (*origin).Description, (*origin).Fields[bad.Field], bad.Msg)
 }
 
 // A Manifest holds the values read from a StatefulSet, Deployment or Rollout and from its
@@ -127,21 +127,21 @@ type Manifest struct {
 
 // ReadWorkload reads parameter values from the workload o, its pod template, and the
 // PodDisruptionBudgets and autoscaler in others that apply to it.
-func Read(o manifest.Object, template map[string]any, others []manifest.Object) (*Manifest, error) {
-	of := fmt.Sprintf("%s of %s", strings.TrimPrefix(o.String(), o.GetKind()+" "), o.Place())
-	m := &Manifest{Origin: Origin{Of: of, Fields: map[string]string{}}, object: o, objects: others, Values: map[string]any{}, from: map[string]manifest.Object{}}
-	read := m.deployment
+func ReadWorkload(o manifest.Object, template map[string]any, others []manifest.Object) (*Manifest, error) {
+	of := fmt.Sprintf("%s of %s", strings.TrimPrefix(o.String(), o.GetKind()+" "), o.Location())
+	m := &Manifest{Origin: Origin{Description: of, Fields: map[string]string{}}, object: o, objects: others, Values: map[string]any{}, from: map[string]manifest.Object{}}
+	read := m.readDeployment
 	if o.GetKind() == "StatefulSet" {
-		read = m.statefulSet
+		read = m.readStatefulSet
 	}
-	if err := cmp.Or(read(), m.pods(template), m.autoscaler()); err != nil {
-		return nil, fmt.Errorf("%s: %w", m.Of, err)
+	if err := cmp.Or(read(), m.readPodTemplate(template), m.readAutoscaler()); err != nil {
+		return nil, fmt.Errorf("%s: %w", m.Description, err)
 	}
 	return m, nil
 }
 
 // SourceOf returns the object that sets param.
-func (m *Manifest) From(param string) manifest.Object {
+func (m *Manifest) SourceOf(param string) manifest.Object {
 	if o, other := m.from[param]; other {
 		return o
 	}
@@ -149,14 +149,14 @@ func (m *Manifest) From(param string) manifest.Object {
 }
 
 // FormatValue returns a parameter's value as it is written in the manifest.
-func (m *Manifest) Text(param string) string {
+func (m *Manifest) FormatValue(param string) string {
 	raw, _ := json.Marshal(m.Values[param]) // cannot fail: the value was decoded from JSON
 	return strings.Trim(string(raw), `"`)
 }
 
 // findWorkload reads FILE or FILE#NAME and selects the named object, or the only one of the given
 // kind.
-func find(kind, named, dir string) (*Manifest, error) {
+func findWorkload(kind, named, dir string) (*Manifest, error) {
 	path, name, _ := strings.Cut(named, "#")
 	if dir != "" && path != manifest.Stdin && !filepath.IsAbs(path) {
 		path = filepath.Join(dir, path)
@@ -188,7 +188,7 @@ func find(kind, named, dir string) (*Manifest, error) {
 	case len(found) > 1:
 		return nil, fmt.Errorf("%s has %d %ss: say which, such as %s#%s", path, len(found), kind, path, names[0])
 	}
-	m, err := Read(found[0], manifest.Mapping(found[0].Object, "spec", "template"), append(all.Objects, all.Keda...))
+	m, err := ReadWorkload(found[0], manifest.MapAt(found[0].Object, "spec", "template"), append(all.Objects, all.ScaledObjects...))
 	if err != nil {
 		return nil, err
 	}
@@ -200,11 +200,11 @@ func find(kind, named, dir string) (*Manifest, error) {
 
 // FillParams sets the parameters that the user did not set, and returns the manifest field that
 // each came from.
-func (m *Manifest) Fill(params any, given func(string) bool) (map[string]string, error) {
+func (m *Manifest) FillParams(params any, given func(string) bool) (map[string]string, error) {
 	set, fields := map[string]any{}, map[string]string{}
-	for _, p := range scenario.Describe(params) {
-		value, said := m.Values[p.Name]
-		if !said || given(p.Name) {
+	for _, p := range scenario.DescribeParams(params) {
+		value, specified := m.Values[p.Name]
+		if !specified || given(p.Name) {
 			continue
 		}
 		if p.Type == "bool" { // a boolean "budget" only specifies whether a PDB exists
@@ -217,7 +217,7 @@ func (m *Manifest) Fill(params any, given func(string) bool) (map[string]string,
 		err = json.Unmarshal(raw, params)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", m.Of, err)
+		return nil, fmt.Errorf("%s: %w", m.Description, err)
 	}
 	return fields, nil
 }
@@ -226,7 +226,7 @@ func (m *Manifest) set(param, field string, value any) {
 	m.Values[param], m.Fields[param] = value, field
 }
 
-func or[T any](value *T, fallback T) T {
+func valueOr[T any](value *T, fallback T) T {
 	if value == nil {
 		return fallback
 	}
@@ -235,22 +235,22 @@ func or[T any](value *T, fallback T) T {
 
 // readDeployment reads the Deployment's values and applies the API defaults
 // (pkg/apis/apps/v1/defaults.go, SetDefaults_Deployment, v1.37.2).
-func (m *Manifest) deployment() error {
+func (m *Manifest) readDeployment() error {
 	d := appsv1.Deployment{}
-	if err := manifest.Typed(m.object.Object, &d); err != nil {
+	if err := manifest.Convert(m.object.Object, &d); err != nil {
 		return err
 	}
 	if d.Spec.Paused {
 		m.Notes = append(m.Notes, "spec.paused holds every update back: this is what happens once it is resumed")
 	}
-	usual := DefaultDeployment(int(or(d.Spec.Replicas, 1)))
-	m.set("replicas", "spec.replicas", usual.Replicas)
-	m.set("strategy", "spec.strategy.type", usual.Strategy)
+	defaults := DefaultDeployment(int(valueOr(d.Spec.Replicas, 1)))
+	m.set("replicas", "spec.replicas", defaults.Replicas)
+	m.set("strategy", "spec.strategy.type", defaults.Strategy)
 	if d.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType {
 		m.set("strategy", "spec.strategy.type", Recreate)
 	}
-	m.set("maxSurge", "spec.strategy.rollingUpdate.maxSurge", usual.MaxSurge)
-	m.set("maxUnavailable", "spec.strategy.rollingUpdate.maxUnavailable", usual.MaxUnavailable)
+	m.set("maxSurge", "spec.strategy.rollingUpdate.maxSurge", defaults.MaxSurge)
+	m.set("maxUnavailable", "spec.strategy.rollingUpdate.maxUnavailable", defaults.MaxUnavailable)
 	if r := d.Spec.Strategy.RollingUpdate; r != nil && r.MaxSurge != nil {
 		m.Values["maxSurge"] = *r.MaxSurge
 	}
@@ -258,17 +258,17 @@ func (m *Manifest) deployment() error {
 		m.Values["maxUnavailable"] = *r.MaxUnavailable
 	}
 	m.set("minReadySeconds", "spec.minReadySeconds", d.Spec.MinReadySeconds)
-	m.set("progressDeadlineSeconds", "spec.progressDeadlineSeconds", or(d.Spec.ProgressDeadlineSeconds, int32(usual.ProgressDeadlineSeconds)))
-	m.set("revisionHistoryLimit", "spec.revisionHistoryLimit", or(d.Spec.RevisionHistoryLimit, int32(usual.RevisionHistoryLimit)))
+	m.set("progressDeadlineSeconds", "spec.progressDeadlineSeconds", valueOr(d.Spec.ProgressDeadlineSeconds, int32(defaults.ProgressDeadlineSeconds)))
+	m.set("revisionHistoryLimit", "spec.revisionHistoryLimit", valueOr(d.Spec.RevisionHistoryLimit, int32(defaults.RevisionHistoryLimit)))
 	return nil
 }
 
-func (m *Manifest) statefulSet() error {
+func (m *Manifest) readStatefulSet() error {
 	s := appsv1.StatefulSet{}
-	if err := manifest.Typed(m.object.Object, &s); err != nil {
+	if err := manifest.Convert(m.object.Object, &s); err != nil {
 		return err
 	}
-	m.set("replicas", "spec.replicas", int(or(s.Spec.Replicas, 1)))
+	m.set("replicas", "spec.replicas", int(valueOr(s.Spec.Replicas, 1)))
 	if o := s.Spec.Ordinals; o != nil && o.Start > 0 {
 		m.Notes = append(m.Notes, fmt.Sprintf("ordinals count from 0 here, which is your pod %d", o.Start))
 	}
@@ -278,7 +278,7 @@ func (m *Manifest) statefulSet() error {
 	}
 	m.set("policy", "spec.podManagementPolicy", policy)
 	if r := s.Spec.UpdateStrategy.RollingUpdate; r != nil {
-		m.set("partition", "spec.updateStrategy.rollingUpdate.partition", or(r.Partition, 0))
+		m.set("partition", "spec.updateStrategy.rollingUpdate.partition", valueOr(r.Partition, 0))
 		if r.MaxUnavailable != nil {
 			m.set("maxUnavailable", "spec.updateStrategy.rollingUpdate.maxUnavailable", *r.MaxUnavailable)
 		}
@@ -286,21 +286,21 @@ func (m *Manifest) statefulSet() error {
 	return nil
 }
 
-func (m *Manifest) pods(template map[string]any) error {
+func (m *Manifest) readPodTemplate(template map[string]any) error {
 	if n, _ := m.Values["replicas"].(int); n < 0 {
 		return fmt.Errorf("spec.replicas is %d, expected 0 or more", n)
 	}
 	var t corev1.PodTemplateSpec
-	if err := manifest.Typed(template, &t); err != nil {
+	if err := manifest.Convert(template, &t); err != nil {
 		return err
 	}
 	m.Pod = t.Spec
-	m.preStop(m.Pod)
-	return m.budgets(t.Labels)
+	m.readPreStop(m.Pod)
+	return m.readPDBs(t.Labels)
 }
 
 // readPreStop reads the duration of a container's preStop sleep. It affects real pods only.
-func (m *Manifest) preStop(pod corev1.PodSpec) {
+func (m *Manifest) readPreStop(pod corev1.PodSpec) {
 	for _, c := range pod.Containers {
 		if c.Lifecycle != nil && c.Lifecycle.PreStop != nil && c.Lifecycle.PreStop.Sleep != nil {
 			m.set("preStop", "spec.template.spec.containers.lifecycle.preStop", scenario.Duration(time.Duration(c.Lifecycle.PreStop.Sleep.Seconds)*time.Second))
@@ -309,7 +309,7 @@ func (m *Manifest) preStop(pod corev1.PodSpec) {
 }
 
 // readPDBs reads the PodDisruptionBudgets that select pods with the given labels.
-func (m *Manifest) budgets(of map[string]string) error {
+func (m *Manifest) readPDBs(of map[string]string) error {
 	found := 0
 	m.Values["budget"] = "none"
 	for _, o := range m.objects {
@@ -317,7 +317,7 @@ func (m *Manifest) budgets(of map[string]string) error {
 			continue
 		}
 		b := policyv1.PodDisruptionBudget{}
-		if err := manifest.Typed(o.Object, &b); err != nil {
+		if err := manifest.Convert(o.Object, &b); err != nil {
 			return fmt.Errorf("%s: %w", o, err)
 		}
 		selector, err := metav1.LabelSelectorAsSelector(b.Spec.Selector)
@@ -345,26 +345,26 @@ func (m *Manifest) budgets(of map[string]string) error {
 }
 
 // readAutoscaler reads the autoscaler that targets the workload, if there is one.
-func (m *Manifest) autoscaler() error {
+func (m *Manifest) readAutoscaler() error {
 	for _, o := range m.objects {
 		s, is := manifest.ScalerOf(o)
 		if !is || !s.Scales(m.object) {
 			continue
 		}
-		least, by := max(1, s.Least), o.GetKind()+" "+o.GetName()
-		if s.Most < least {
-			return fmt.Errorf("%s of %s: expected a number of at least %d", s.MostAt, by, least)
+		lower, by := max(1, s.Min), o.GetKind()+" "+o.GetName()
+		if s.Max < lower {
+			return fmt.Errorf("%s of %s: expected a number of at least %d", s.MaxField, by, lower)
 		}
-		m.set("minReplicas", s.LeastAt+" of "+by, least)
-		m.set("maxReplicas", s.MostAt+" of "+by, s.Most)
-		if manifest.Mapping(m.object.Object, "spec")["replicas"] != nil && !m.object.Exported {
+		m.set("minReplicas", s.MinField+" of "+by, lower)
+		m.set("maxReplicas", s.MaxField+" of "+by, s.Max)
+		if manifest.MapAt(m.object.Object, "spec")["replicas"] != nil && !m.object.Exported {
 			m.Notes = append(m.Notes, fmt.Sprintf("spec.replicas stands in the manifest, so applying it sets %v replicas whatever %s has made of them", m.Values["replicas"], by))
 			return nil
 		}
 		m.set("field", "spec.replicas", "absent")
-		m.set("replicas", m.Fields["minReplicas"], least)
+		m.set("replicas", m.Fields["minReplicas"], lower)
 		m.from["replicas"] = o
-		m.Notes = append(m.Notes, fmt.Sprintf("replicas are %d, the least that %s allows", least, by))
+		m.Notes = append(m.Notes, fmt.Sprintf("replicas are %d, the least that %s allows", lower, by))
 		return nil
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 )
 
 // sampleManifests contains manifests in forms that users commonly write.
-const people = `apiVersion: apps/v1
+const sampleManifests = `apiVersion: apps/v1
 kind: Deployment
 metadata: {name: bare}
 spec: {selector: {matchLabels: {app: bare}}, template: {metadata: {labels: {app: bare}}}}
@@ -37,27 +37,27 @@ metadata: {name: scaled}
 spec: {minReplicas: 3, maxReplicas: 30, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: scaled}}
 `
 
-func TestAManifestSaysWhatNobodySets(t *testing.T) {
+func TestManifestFillsUnsetParameters(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "all.yaml")
-	if err := os.WriteFile(file, []byte(people), 0o644); err != nil {
+	if err := os.WriteFile(file, []byte(sampleManifests), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	for name, c := range map[string]struct {
-		want   func(d *workload.Deployment)
+		want   func(d *workload.DeploymentParams)
 		refuse string
 	}{
-		"bare": {want: func(d *workload.Deployment) { d.Replicas = 1 }},
-		"web": {want: func(d *workload.Deployment) {
+		"bare": {want: func(d *workload.DeploymentParams) { d.Replicas = 1 }},
+		"web": {want: func(d *workload.DeploymentParams) {
 			d.Replicas, d.MaxSurge, d.MaxUnavailable, d.MinReadySeconds = 20, deployment.Int(0), deployment.Percent(10), 5
 		}},
-		"scaled": {want: func(d *workload.Deployment) { d.Replicas, d.Strategy = 3, workload.Recreate }},
+		"scaled": {want: func(d *workload.DeploymentParams) { d.Replicas, d.Strategy = 3, workload.Recreate }},
 		"Web":    {refuse: `has no Deployment Web, did you mean "web"?`},
 		"":       {refuse: "has 3 Deployments: say which"},
 	} {
 		got, want := workload.DefaultDeployment(7), workload.DefaultDeployment(7)
 		got.File = file + "#" + name
-		err := workload.Load(&got, func(string) (string, bool) { return "", false })
+		err := workload.LoadManifest(&got, func(string) (string, bool) { return "", false })
 		if c.refuse != "" {
 			if err == nil || !strings.Contains(err.Error(), c.refuse) {
 				t.Errorf("%q: %v, want %q", name, err, c.refuse)
@@ -71,7 +71,7 @@ func TestAManifestSaysWhatNobodySets(t *testing.T) {
 		if c.want(&want); got.Origin == nil || got.Origin.Fields["replicas"] == "" {
 			t.Errorf("%s: origin %+v", name, got.Origin)
 		}
-		got.OwnDeployment = workload.OwnDeployment{}
+		got.DeploymentSource = workload.DeploymentSource{}
 		if got != want {
 			t.Errorf("%s: %+v, want %+v", name, got, want)
 		}

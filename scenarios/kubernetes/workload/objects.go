@@ -21,7 +21,7 @@ import (
 )
 
 // ObjectName is the name of the objects that a drill creates, as in manifests/workload.
-const Name = "drill"
+const ObjectName = "drill"
 
 // Versions of the pod template, in the order in which drills apply them.
 const (
@@ -32,9 +32,9 @@ const (
 
 // BuildDeployment returns the Deployment object for these parameters, with the given pod template
 // version.
-func (p Deployment) Deployment(namespace, version string) (*appsv1.Deployment, error) {
+func (p DeploymentParams) BuildDeployment(namespace, version string) (*appsv1.Deployment, error) {
 	d := &appsv1.Deployment{}
-	if err := read("workload/deployment.yaml", namespace, d); err != nil {
+	if err := readManifest("workload/deployment.yaml", namespace, d); err != nil {
 		return nil, err
 	}
 	d.Spec.Replicas = new(int32(p.Replicas))
@@ -42,12 +42,12 @@ func (p Deployment) Deployment(namespace, version string) (*appsv1.Deployment, e
 	d.Spec.ProgressDeadlineSeconds = new(int32(p.ProgressDeadlineSeconds))
 	d.Spec.RevisionHistoryLimit = new(int32(p.RevisionHistoryLimit))
 	d.Spec.Strategy = p.strategy()
-	mark(&d.Spec.Template, version)
-	linger(&d.Spec.Template, p.Linger.Std())
+	setVersionLabel(&d.Spec.Template, version)
+	setTerminationDelay(&d.Spec.Template, p.Linger.Std())
 	return d, nil
 }
 
-func (p Deployment) strategy() appsv1.DeploymentStrategy {
+func (p DeploymentParams) strategy() appsv1.DeploymentStrategy {
 	if p.Strategy == Recreate {
 		return appsv1.DeploymentStrategy{Type: appsv1.RecreateDeploymentStrategyType}
 	}
@@ -61,7 +61,7 @@ func (p Deployment) strategy() appsv1.DeploymentStrategy {
 // IntOrString converts the model's value to the Kubernetes API type.
 func IntOrString(v deployment.IntOrPercent) intstr.IntOrString { return intstr.Parse(v.String()) }
 
-func read(file, namespace string, into client.Object) error {
+func readManifest(file, namespace string, into client.Object) error {
 	f, err := manifests.Files.Open(file)
 	if err != nil {
 		return err
@@ -73,11 +73,13 @@ func read(file, namespace string, into client.Object) error {
 	return nil
 }
 
-func mark(t *corev1.PodTemplateSpec, version string) { t.Labels[driver.VersionLabel] = version }
+func setVersionLabel(t *corev1.PodTemplateSpec, version string) {
+	t.Labels[driver.VersionLabel] = version
+}
 
 // setTerminationDelay makes simulated pods take d to terminate. It also sets a nonzero grace
 // period, without which the API server would delete them immediately.
-func linger(t *corev1.PodTemplateSpec, d time.Duration) {
+func setTerminationDelay(t *corev1.PodTemplateSpec, d time.Duration) {
 	if d <= 0 {
 		return
 	}
@@ -86,12 +88,12 @@ func linger(t *corev1.PodTemplateSpec, d time.Duration) {
 }
 
 // NewPDB returns a PodDisruptionBudget that selects the drill's pods.
-func Budget(namespace string, minAvailable intstr.IntOrString) *policyv1.PodDisruptionBudget {
+func NewPDB(namespace string, minAvailable intstr.IntOrString) *policyv1.PodDisruptionBudget {
 	return &policyv1.PodDisruptionBudget{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: Name},
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: ObjectName},
 		Spec: policyv1.PodDisruptionBudgetSpec{
 			MinAvailable: &minAvailable,
-			Selector:     &metav1.LabelSelector{MatchLabels: map[string]string{"app": Name}},
+			Selector:     &metav1.LabelSelector{MatchLabels: map[string]string{"app": ObjectName}},
 		},
 	}
 }
@@ -99,7 +101,7 @@ func Budget(namespace string, minAvailable intstr.IntOrString) *policyv1.PodDisr
 // patch applies a JSON merge patch to the drill's object of the same kind as object.
 func patch(ctx context.Context, c client.Client, object client.Object, namespace, body string) error {
 	object.SetNamespace(namespace)
-	object.SetName(Name)
+	object.SetName(ObjectName)
 	if err := c.Patch(ctx, object, client.RawPatch(types.MergePatchType, []byte(body))); err != nil {
 		return fmt.Errorf("patching the %T: %w", object, err)
 	}

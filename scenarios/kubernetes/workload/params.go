@@ -17,8 +17,8 @@ const (
 )
 
 // DeploymentParams holds the scenario parameters that configure a Deployment.
-type Deployment struct {
-	OwnDeployment
+type DeploymentParams struct {
+	DeploymentSource
 	Replicas                int                     `json:"replicas" min:"0" max:"2000" doc:"replicas of the Deployment"`
 	Strategy                string                  `json:"strategy" enum:"RollingUpdate,Recreate" doc:"strategy.type"`
 	MaxSurge                deployment.IntOrPercent `json:"maxSurge" doc:"pods above replicas during an update, a number or a percentage, which is rounded up"`
@@ -30,8 +30,8 @@ type Deployment struct {
 }
 
 // DefaultDeployment returns parameters with the Kubernetes API defaults.
-func DefaultDeployment(replicas int) Deployment {
-	return Deployment{
+func DefaultDeployment(replicas int) DeploymentParams {
+	return DeploymentParams{
 		Replicas: replicas, Strategy: RollingUpdate,
 		MaxSurge: deployment.Percent(25), MaxUnavailable: deployment.Percent(25),
 		ProgressDeadlineSeconds: 600, RevisionHistoryLimit: 10,
@@ -40,27 +40,27 @@ func DefaultDeployment(replicas int) Deployment {
 
 // Check rejects parameters that the API server would reject
 // (pkg/apis/apps/validation/validation.go, ValidateDeploymentSpec, v1.37.2).
-func (p Deployment) Check() error {
+func (p DeploymentParams) Check() error {
 	if p.ProgressDeadlineSeconds <= p.MinReadySeconds {
-		return scenario.Refuse("progressDeadlineSeconds", "%d is no deadline, expected more than minReadySeconds, which is %d", p.ProgressDeadlineSeconds, p.MinReadySeconds)
+		return scenario.NewFieldError("progressDeadlineSeconds", "%d is no deadline, expected more than minReadySeconds, which is %d", p.ProgressDeadlineSeconds, p.MinReadySeconds)
 	}
 	if p.Strategy == Recreate {
 		return nil
 	}
 	if err := deployment.Validate(p.MaxSurge, p.MaxUnavailable); err != nil {
-		return scenario.Refuse("maxUnavailable", "%v", err)
+		return scenario.NewFieldError("maxUnavailable", "%v", err)
 	}
 	return nil
 }
 
 // ModelSpec converts the parameters to the spec that the Deployment model uses.
-func (p Deployment) Spec() deployment.Spec {
+func (p DeploymentParams) ModelSpec() deployment.Spec {
 	return deployment.Spec{Replicas: p.Replicas, Surge: p.MaxSurge, Unavailable: p.MaxUnavailable, Recreate: p.Strategy == Recreate}
 }
 
 // PodBounds returns the minimum number of available pods (replicas - maxUnavailable) and the
 // maximum number of desired pods (replicas + maxSurge) during an update.
-func (p Deployment) Fences() (least, most int) {
+func (p DeploymentParams) PodBounds() (lower, upper int) {
 	if p.Strategy == Recreate {
 		return 0, p.Replicas
 	}
@@ -69,18 +69,18 @@ func (p Deployment) Fences() (least, most int) {
 }
 
 // MaxReplicas is the largest Deployment size that the parameters allow.
-const MostReplicas = 2000
+const MaxReplicas = 2000
 
 // dedicatedClusterThreshold is the pod count from which a run gets its own cluster. Such a run
 // keeps the controllers busy for seconds, which would delay other runs.
-const crowd = 200
+const dedicatedClusterThreshold = 200
 
 // NeedsDedicatedCluster reports whether any of the sizes is too large for a shared cluster.
-func Crowd(sizes ...int) bool { return slices.Max(sizes) >= crowd }
+func NeedsDedicatedCluster(sizes ...int) bool { return slices.Max(sizes) >= dedicatedClusterThreshold }
 
 // EstimatePodTime returns roughly how long it takes to create or delete n pods.
-func PodTime(n int) time.Duration { return time.Duration(n) * 15 * time.Millisecond }
+func EstimatePodTime(n int) time.Duration { return time.Duration(n) * 15 * time.Millisecond }
 
 // DefaultQuietPeriod is how long a workload must stay unchanged at the end of a run, unless the
 // drill overrides it.
-const Quiet = scenario.Duration(5 * time.Second)
+const DefaultQuietPeriod = scenario.Duration(5 * time.Second)

@@ -10,20 +10,20 @@ import (
 
 // PodCountClaims claims that pods follow their ReplicaSet: no pod is created beyond spec.replicas,
 // and none is deleted until spec.replicas decreases.
-func (k Key) PodsFollow(window series.Window) []judge.Claim {
+func (k ClaimBuilder) PodCountClaims(window series.Window) []judge.Claim {
 	if k.NoPods {
 		return nil
 	}
 	var of []string
 	for _, v := range k.Versions {
-		of = append(of, Wanted(v), LiveOf(v))
+		of = append(of, DesiredReplicasOf(v), NonTerminatingOf(v))
 	}
 	return []judge.Claim{{
 		ID: "pods-follow", Sentence: "no pod is made beyond what its ReplicaSet wants, and none goes before it wants fewer",
 		Basis: []string{"pkg/controller/replicaset/replica_set.go, manageReplicas: the difference between the pods and spec.replicas"},
-		Check: judge.Path{
+		Check: judge.StatePath{
 			Of: of, Rule: "only pods that are wanted", Window: window,
-			Begin: func() judge.Walk { return (&follow{versions: k.Versions}).next },
+			NewValidator: func() judge.StateValidator { return (&podCountChecker{versions: k.Versions}).next },
 		},
 	}}
 }
@@ -31,13 +31,13 @@ func (k Key) PodsFollow(window series.Window) []judge.Claim {
 // podCountChecker compares each version's pod count with its ReplicaSet's size. The ReplicaSet
 // controller may not have observed the latest size yet, so the previous size is also accepted until
 // the pod count reaches the latest one.
-type follow struct {
+type podCountChecker struct {
 	versions []string
 	before   []float64 // previous size of each version
 	last     []series.Value
 }
 
-func (f *follow) next(state []series.Value) error {
+func (f *podCountChecker) next(state []series.Value) error {
 	defer func() { f.last = slices.Clone(state) }()
 	if f.last == nil {
 		for i := range f.versions {
@@ -50,11 +50,11 @@ func (f *follow) next(state []series.Value) error {
 		if was := f.last[2*i].Num; was != size {
 			f.before[i] = was
 		}
-		least, most := min(size, f.before[i]), max(size, f.before[i])
+		lower, upper := min(size, f.before[i]), max(size, f.before[i])
 		switch was := f.last[2*i+1].Num; {
-		case pods > was && pods > most:
+		case pods > was && pods > upper:
 			return fmt.Errorf("%s has %g pods and its ReplicaSet wants %g", v, pods, size)
-		case pods < was && pods < least:
+		case pods < was && pods < lower:
 			return fmt.Errorf("a pod of %s went: %g are left and its ReplicaSet wants %g", v, pods, size)
 		}
 		if pods == size {

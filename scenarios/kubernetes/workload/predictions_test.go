@@ -13,7 +13,7 @@ import (
 
 // TestDeploymentPredictionsAreWellFormed covers all branches of the predictions and all version
 // groups of the model.
-func TestAnswerKeysOfDeployments(t *testing.T) {
+func TestDeploymentPredictionsAreWellFormed(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		scenario scenario.Scenario
@@ -41,18 +41,18 @@ func TestAnswerKeysOfDeployments(t *testing.T) {
 				t.Fatalf("%s %s: %v", c.scenario.Name(), text, err)
 			}
 			for _, provider := range cluster.Providers() {
-				on := cluster.Offered(provider)
+				on := cluster.CapabilitiesOf(provider)
 				if len(on.Missing(c.scenario.Needs(params))) > 0 {
 					continue
 				}
 				for _, version := range []string{"v1.34.2", "v1.36.3", "v1.37.2", "v1.99.0"} {
 					name := fmt.Sprintf("%s %s at %s on %s", c.scenario.Name(), text, version, provider)
-					p, err := c.scenario.Predict(scenario.Input{Params: params, On: on, Versions: map[string]string{scenario.Kubernetes: version}})
+					p, err := c.scenario.Predict(scenario.Input{Params: params, Capabilities: on, Versions: map[string]string{scenario.Kubernetes: version}})
 					if err != nil {
 						t.Fatal(err)
 					}
-					scenariotest.ReadsDefinedSeries(t, name, p)
-					scenariotest.HasBasis(t, name, p)
+					scenariotest.CheckSeriesDefined(t, name, p)
+					scenariotest.CheckWellFormed(t, name, p)
 					if len(p.Notes) > 0 {
 						t.Errorf("%s: notes %q", name, p.Notes)
 					}

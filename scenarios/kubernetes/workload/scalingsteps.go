@@ -10,10 +10,10 @@ import (
 
 // ScalingStepsClaim claims that every change to a ReplicaSet's size is one that the Deployment
 // controller would make, given a state that it could have observed.
-func (k Key) Moves(window series.Window, least int) judge.Claim {
+func (k ClaimBuilder) ScalingStepsClaim(window series.Window, lower int) judge.Claim {
 	of := []string{Replicas, Template}
 	for _, v := range k.Versions {
-		of = append(of, Sets(v), Wanted(v), Sized(v), AvailableOf(v), desired(v), most(v))
+		of = append(of, ReplicaSetCountOf(v), DesiredReplicasOf(v), StatusReplicasOf(v), AvailableOf(v), desiredAnnotationOf(v), maxAnnotationOf(v))
 	}
 	running := k.Deployment.Strategy == Recreate && !k.NoPods
 	for _, v := range k.Versions {
@@ -23,18 +23,18 @@ func (k Key) Moves(window series.Window, least int) judge.Claim {
 	}
 	return judge.Claim{
 		ID: "moves", Sentence: "every change of a ReplicaSet's size is a write of the controller's loop, from a state that it can have seen",
-		Basis: k.Basis(deployment.RuleNewSize, deployment.RuleUnhealthy, deployment.RuleOld, deployment.RuleProportional),
-		Check: judge.Path{
-			Of: of, Rule: "only moves of the model", Least: least, Window: window,
-			Begin: func() judge.Walk {
-				return (&walk{spec: k.Deployment.Spec(), versions: k.Versions, running: running}).next
+		Basis: k.SourceRefs(deployment.RuleNewSize, deployment.RuleUnhealthy, deployment.RuleOld, deployment.RuleProportional),
+		Check: judge.StatePath{
+			Of: of, Rule: "only moves of the model", MinTransitions: lower, Window: window,
+			NewValidator: func() judge.StateValidator {
+				return (&scalingChecker{spec: k.Deployment.ModelSpec(), versions: k.Versions, running: running}).next
 			},
 		},
 	}
 }
 
 // scalingChecker feeds the recorded states to the Deployment model's checker.
-type walk struct {
+type scalingChecker struct {
 	spec     deployment.Spec
 	versions []string
 	running  bool // each state ends with the running pod count of each version
@@ -45,7 +45,7 @@ type walk struct {
 // Offsets of one version's values within a state. They follow replicas and template.
 const (
 	atSets = iota
-	atWanted
+	atSpecReplicas
 	atPods
 	atAvailable
 	atDesired
@@ -53,7 +53,7 @@ const (
 	perVersion
 )
 
-func (w *walk) next(state []series.Value) error {
+func (w *scalingChecker) next(state []series.Value) error {
 	w.spec.Replicas, w.spec.Template = int(state[0].Num), state[1].Text
 	before := w.last
 	w.last = slices.Clone(state)
@@ -65,14 +65,14 @@ func (w *walk) next(state []series.Value) error {
 		return err
 	}
 	for i := range w.versions {
-		if w.running && w.runs(state, i) != w.runs(before, i) {
-			w.checker.Running(w.versions[i], w.runs(state, i))
+		if w.running && w.runningPods(state, i) != w.runningPods(before, i) {
+			w.checker.ObservePods(w.versions[i], w.runningPods(state, i))
 		}
 		now := values(state, i)
 		if slices.Equal(now, values(before, i)) {
 			continue
 		}
-		event := deployment.Event{ReplicaSet: w.set(state, i), Deleted: now[atSets].Num == 0}
+		event := deployment.Event{ReplicaSet: w.replicaSet(state, i), Deleted: now[atSets].Num == 0}
 		if err := w.checker.Observe(event); err != nil {
 			return err
 		}
@@ -80,22 +80,22 @@ func (w *walk) next(state []series.Value) error {
 	return nil
 }
 
-func (w *walk) begin(state []series.Value) {
+func (w *scalingChecker) begin(state []series.Value) {
 	var sets []deployment.ReplicaSet
 	for i := range w.versions {
 		if values(state, i)[atSets].Num > 0 {
-			sets = append(sets, w.set(state, i))
+			sets = append(sets, w.replicaSet(state, i))
 		}
 	}
 	w.checker = deployment.NewChecker(w.spec, sets...)
 	for i, v := range w.versions {
 		if w.running {
-			w.checker.Running(v, w.runs(state, i))
+			w.checker.ObservePods(v, w.runningPods(state, i))
 		}
 	}
 }
 
-func (w *walk) runs(state []series.Value, version int) int {
+func (w *scalingChecker) runningPods(state []series.Value, version int) int {
 	return int(state[2+perVersion*len(w.versions)+version].Num)
 }
 
@@ -105,11 +105,11 @@ func values(state []series.Value, version int) []series.Value {
 }
 
 // replicaSet extracts a version's ReplicaSet from state. Versions are indexed in creation order.
-func (w *walk) set(state []series.Value, version int) deployment.ReplicaSet {
+func (w *scalingChecker) replicaSet(state []series.Value, version int) deployment.ReplicaSet {
 	v := values(state, version)
 	return deployment.ReplicaSet{
 		Name: w.versions[version], Created: int64(version),
-		Replicas: int(v[atWanted].Num), Pods: int(v[atPods].Num), Available: int(v[atAvailable].Num),
+		Replicas: int(v[atSpecReplicas].Num), Pods: int(v[atPods].Num), Available: int(v[atAvailable].Num),
 		Desired: int(v[atDesired].Num), Max: int(v[atMax].Num),
 	}
 }

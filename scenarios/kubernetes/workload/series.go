@@ -14,7 +14,7 @@ const (
 	ReplicaSets  = "replicasets.apps"
 	StatefulSets = "statefulsets.apps"
 	Pods         = "pods"
-	Budgets      = "poddisruptionbudgets.policy"
+	PDBs         = "poddisruptionbudgets.policy"
 )
 
 // Annotations that the Deployment controller maintains
@@ -27,54 +27,54 @@ const (
 
 // LivenessCheckLabel is set on a workload together with a harmless spec change. If the controller
 // then updates observedGeneration, it is still alive.
-const AskedLabel = "reckon.dev/asked"
+const LivenessCheckLabel = "reckon.dev/asked"
 
 // Names of time series. Per-version series are named by functions, such as DesiredReplicasOf("v1").
 const (
-	Replicas    = "replicas"    // spec.replicas of the Deployment
-	Template    = "template"    // version of its pod template
-	Revision    = "revision"    // its revision annotation
-	Progressing = "progressing" // condition Progressing as status/reason
-	Done        = "done"        // 1 while the last version's rollout is complete
-	Answered    = "answered"    // 1 once the controller has observed the liveness check
-	Total       = "total"       // sum of spec.replicas of all ReplicaSets
-	Available   = "available"   // sum of status.availableReplicas of all ReplicaSets
-	Live        = "live"        // pods that exist and are not terminating
-	Terminating = "terminating" // pods that are being deleted
-	Existing    = "existing"    // all pods, including terminating ones
-	Unfinished  = "unfinished"  // pods that have neither succeeded nor failed
-	Ready       = "ready"       // pods that are Ready and not terminating
-	Missing     = "missing"     // spec.replicas minus the non-terminating pods of v1
-	Short       = "short"       // available pods missing below replicas - maxUnavailable
-	Allowed     = "allowed"     // status.disruptionsAllowed of the PDB
-	Healthy     = "healthy"     // status.currentHealthy of the PDB
-	Routable    = "routable"    // pods that are Ready, including terminating ones
-	Unsettled   = "unsettled"   // 1 while a pod is terminating or no pod is ready
+	Replicas           = "replicas"    // spec.replicas of the Deployment
+	Template           = "template"    // version of its pod template
+	Revision           = "revision"    // its revision annotation
+	Progressing        = "progressing" // condition Progressing as status/reason
+	RolloutDone        = "done"        // 1 while the last version's rollout is complete
+	LivenessConfirmed  = "answered"    // 1 once the controller has observed the liveness check
+	TotalDesired       = "total"       // sum of spec.replicas of all ReplicaSets
+	Available          = "available"   // sum of status.availableReplicas of all ReplicaSets
+	NonTerminating     = "live"        // pods that exist and are not terminating
+	Terminating        = "terminating" // pods that are being deleted
+	Existing           = "existing"    // all pods, including terminating ones
+	Unfinished         = "unfinished"  // pods that have neither succeeded nor failed
+	Ready              = "ready"       // pods that are Ready and not terminating
+	MissingOldPods     = "missing"     // spec.replicas minus the non-terminating pods of v1
+	Shortfall          = "short"       // available pods missing below replicas - maxUnavailable
+	DisruptionsAllowed = "allowed"     // status.disruptionsAllowed of the PDB
+	CurrentHealthy     = "healthy"     // status.currentHealthy of the PDB
+	Routable           = "routable"    // pods that are Ready, including terminating ones
+	InTransition       = "unsettled"   // 1 while a pod is terminating or no pod is ready
 )
 
 // DesiredReplicasOf and the functions below name the series of one version's ReplicaSet and pods.
-func Wanted(version string) string       { return "wanted." + version }
-func Sized(version string) string        { return "pods." + version }
-func AvailableOf(version string) string  { return "available." + version }
-func desired(version string) string      { return "desired." + version }
-func most(version string) string         { return "max." + version }
-func LiveOf(version string) string       { return "live." + version }
-func ReadyOf(version string) string      { return "ready." + version }
-func RevisionOf(version string) string   { return "revision." + version }
-func Sets(version string) string         { return "sets." + version }
-func RoutableOf(version string) string   { return "routable." + version }
-func unfinishedOf(version string) string { return "unfinished." + version }
+func DesiredReplicasOf(version string) string   { return "wanted." + version }
+func StatusReplicasOf(version string) string    { return "pods." + version }
+func AvailableOf(version string) string         { return "available." + version }
+func desiredAnnotationOf(version string) string { return "desired." + version }
+func maxAnnotationOf(version string) string     { return "max." + version }
+func NonTerminatingOf(version string) string    { return "live." + version }
+func ReadyOf(version string) string             { return "ready." + version }
+func RevisionOf(version string) string          { return "revision." + version }
+func ReplicaSetCountOf(version string) string   { return "sets." + version }
+func RoutableOf(version string) string          { return "routable." + version }
+func unfinishedOf(version string) string        { return "unfinished." + version }
 
 // PDBDefinitions defines the series of the drill's PodDisruptionBudget.
-func BudgetDefinitions() []series.Definition {
+func PDBDefinitions() []series.Definition {
 	budget := func(name, doc string, value func(*series.View) int) series.Definition {
-		return series.Definition{Name: name, Unit: "pods", Doc: doc, Object: &series.FromObject{Resource: Budgets, Value: func(v *series.View) (series.Value, bool) {
+		return series.Definition{Name: name, Unit: "pods", Doc: doc, Object: &series.FromObject{Resource: PDBs, Value: func(v *series.View) (series.Value, bool) {
 			return series.Number(float64(value(v))), v.Status.ObservedGeneration != nil
 		}}}
 	}
 	return []series.Definition{
-		budget(Allowed, "status.disruptionsAllowed", func(v *series.View) int { return v.Status.DisruptionsAllowed }),
-		budget(Healthy, "status.currentHealthy", func(v *series.View) int { return v.Status.CurrentHealthy }),
+		budget(DisruptionsAllowed, "status.disruptionsAllowed", func(v *series.View) int { return v.Status.DisruptionsAllowed }),
+		budget(CurrentHealthy, "status.currentHealthy", func(v *series.View) int { return v.Status.CurrentHealthy }),
 	}
 }
 
@@ -92,44 +92,44 @@ func Definitions(versions ...string) []series.Definition {
 			return series.Text(text), text != ""
 		}),
 		ofDeployment(Progressing, "condition Progressing, status and reason", progressing),
-		ofDeployment(Done, "1 while the rollout of the last version is complete", func(v *series.View) (series.Value, bool) {
-			return truth(Complete(v, versions[len(versions)-1])), true
+		ofDeployment(RolloutDone, "1 while the rollout of the last version is complete", func(v *series.View) (series.Value, bool) {
+			return boolValue(IsRolloutComplete(v, versions[len(versions)-1])), true
 		}),
-		ofDeployment(Answered, "1 once the controller observed what it was asked for last", answered),
+		ofDeployment(LivenessConfirmed, "1 once the controller observed what it was asked for last", livenessConfirmed),
 	}
-	var wanted, available, live []string
+	var desired, available, live []string
 	for _, v := range versions {
 		defs = append(defs,
-			replicaSets(Wanted(v), v, "spec.replicas", func(w *series.View) float64 { return number(w.Spec.Replicas) }),
-			replicaSets(Sized(v), v, "status.replicas", func(w *series.View) float64 { return float64(w.Status.Replicas) }),
+			replicaSets(DesiredReplicasOf(v), v, "spec.replicas", func(w *series.View) float64 { return number(w.Spec.Replicas) }),
+			replicaSets(StatusReplicasOf(v), v, "status.replicas", func(w *series.View) float64 { return float64(w.Status.Replicas) }),
 			replicaSets(AvailableOf(v), v, "status.availableReplicas", func(w *series.View) float64 { return float64(w.Status.AvailableReplicas) }),
-			replicaSets(desired(v), v, "annotation desired-replicas", annotation(desiredAnnotation)),
-			replicaSets(most(v), v, "annotation max-replicas", annotation(maxAnnotation)),
+			replicaSets(desiredAnnotationOf(v), v, "annotation desired-replicas", annotation(desiredAnnotation)),
+			replicaSets(maxAnnotationOf(v), v, "annotation max-replicas", annotation(maxAnnotation)),
 			replicaSets(RevisionOf(v), v, "annotation revision", annotation(revisionAnnotation)),
-			replicaSets(Sets(v), v, "number", func(*series.View) float64 { return 1 }),
+			replicaSets(ReplicaSetCountOf(v), v, "number", func(*series.View) float64 { return 1 }),
 			pods(unfinishedOf(v), v, "pods that have not ended", isUnfinished),
-			pods(LiveOf(v), v, "pods that do not terminate", isLive),
+			pods(NonTerminatingOf(v), v, "pods that do not terminate", isLive),
 			pods(ReadyOf(v), v, "ready pods", isReady),
 		)
-		wanted, available, live = append(wanted, Wanted(v)), append(available, AvailableOf(v)), append(live, LiveOf(v))
+		desired, available, live = append(desired, DesiredReplicasOf(v)), append(available, AvailableOf(v)), append(live, NonTerminatingOf(v))
 	}
 	return append(defs,
-		total(Total, "pods that all ReplicaSets want", wanted),
+		total(TotalDesired, "pods that all ReplicaSets want", desired),
 		total(Available, "available pods by the ReplicaSets' status", available),
-		total(Live, "pods that exist and do not terminate", live),
+		total(NonTerminating, "pods that exist and do not terminate", live),
 		pods(Terminating, "", "pods that are being deleted", func(v *series.View) bool { return v.Metadata.DeletionTimestamp != "" }),
 		pods(Ready, "", "ready pods", isReady),
 		pods(Existing, "", "pods that exist", func(*series.View) bool { return true }),
 		pods(Unfinished, "", "pods that have not ended", isUnfinished),
-		series.Definition{Name: Missing, Unit: "pods", Doc: "pods of v1 that its ReplicaSet no longer has", Derive: &series.Derived{
-			Inputs: []string{Replicas, LiveOf(V1)}, Value: func(in []float64) float64 { return max(0, in[0]-in[1]) },
+		series.Definition{Name: MissingOldPods, Unit: "pods", Doc: "pods of v1 that its ReplicaSet no longer has", Derive: &series.Derived{
+			Inputs: []string{Replicas, NonTerminatingOf(V1)}, Value: func(in []float64) float64 { return max(0, in[0]-in[1]) },
 		}},
 	)
 }
 
 func ofDeployment(name, doc string, value func(*series.View) (series.Value, bool)) series.Definition {
 	return series.Definition{Name: name, Doc: doc, Object: &series.FromObject{Resource: Deployments, Value: func(v *series.View) (series.Value, bool) {
-		if v.Metadata.Name != Name {
+		if v.Metadata.Name != ObjectName {
 			return series.Value{}, false
 		}
 		return value(v)
@@ -156,18 +156,18 @@ func progressing(v *series.View) (series.Value, bool) {
 
 // livenessConfirmed returns 1 once the workload has LivenessCheckLabel and its controller has
 // observed that generation.
-func answered(v *series.View) (series.Value, bool) {
-	return truth(v.Metadata.Labels[AskedLabel] != "" && Observed(v)), true
+func livenessConfirmed(v *series.View) (series.Value, bool) {
+	return boolValue(v.Metadata.Labels[LivenessCheckLabel] != "" && IsGenerationObserved(v)), true
 }
 
 // IsGenerationObserved reports whether status.observedGeneration has caught up with the spec. A
 // stale status must never be read as success (kubernetes#49637).
-func Observed(v *series.View) bool {
+func IsGenerationObserved(v *series.View) bool {
 	var seen int
 	return json.Unmarshal(v.Status.ObservedGeneration, &seen) == nil && seen >= v.Metadata.Generation
 }
 
-func truth(b bool) series.Value {
+func boolValue(b bool) series.Value {
 	if b {
 		return series.Number(1)
 	}
@@ -212,7 +212,7 @@ func isUnfinished(v *series.View) bool {
 	return v.Status.Phase != "Succeeded" && v.Status.Phase != "Failed"
 }
 
-func isReady(v *series.View) bool { return isLive(v) && v.Is("Ready", "True") }
+func isReady(v *series.View) bool { return isLive(v) && v.HasCondition("Ready", "True") }
 
 func total(name, doc string, of []string) series.Definition {
 	return series.Definition{Name: name, Unit: "pods", Doc: doc, Derive: &series.Derived{Inputs: of, Value: func(in []float64) float64 {

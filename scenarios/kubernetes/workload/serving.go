@@ -14,84 +14,86 @@ import (
 )
 
 // ServingParams configures the requests and how real pods handle them during shutdown.
-type Serving struct {
-	scenario.Requests
+type ServingParams struct {
+	scenario.RequestParams
 	Shutdown string            `json:"shutdown" enum:"drain,exit" doc:"what the program does on SIGTERM, where pods are real: refuse what is new and end what is under way, or exit at once; with linger it first serves on for so long"`
 	PreStop  scenario.Duration `json:"preStop" doc:"how long the kubelet sleeps before it sends SIGTERM, in whole seconds, where pods are real"`
 }
 
 // DefaultServing returns parameters for an application that drains on SIGTERM, as most web servers
 // do.
-func DefaultServing() Serving {
-	return Serving{
-		Requests: scenario.Requests{Rate: 100, Work: scenario.Duration(20 * time.Millisecond)},
-		Shutdown: driver.Drain,
+func DefaultServing() ServingParams {
+	return ServingParams{
+		RequestParams: scenario.RequestParams{Rate: 100, Work: scenario.Duration(20 * time.Millisecond)},
+		Shutdown:      driver.OnTermDrain,
 	}
 }
 
 // Check rejects invalid or contradictory parameters.
-func (p Serving) Check(d Deployment) error {
-	if err := p.Requests.Check(); err != nil {
+func (p ServingParams) Check(d DeploymentParams) error {
+	if err := p.RequestParams.Check(); err != nil {
 		return err
 	}
 	switch {
 	case p.PreStop.Std()%time.Second != 0:
-		return scenario.Refuse("preStop", "a preStop sleep has whole seconds, not %s", p.PreStop)
-	case p.Shutdown == driver.Exit && d.Linger > 0:
-		return scenario.Refuse("linger", "%s contradicts shutdown: exit: a program that exits at once does not linger", d.Linger)
+		return scenario.NewFieldError("preStop", "a preStop sleep has whole seconds, not %s", p.PreStop)
+	case p.Shutdown == driver.OnTermExit && d.Linger > 0:
+		return scenario.NewFieldError("linger", "%s contradicts shutdown: exit: a program that exits at once does not linger", d.Linger)
 	}
 	return nil
 }
 
 // App returns the test application's configuration for real pods with the given startup time.
-func (p Serving) App(d Deployment, startup time.Duration) driver.App {
-	app := driver.App{
+func (p ServingParams) App(d DeploymentParams, startup time.Duration) driver.AppConfig {
+	app := driver.AppConfig{
 		ReadyAfter: startup, Concurrency: p.Concurrency, Work: p.Work.Std(), OnTerm: p.Shutdown, PreStop: p.PreStop.Std(),
 		HashLabel: appsv1.DefaultDeploymentUniqueLabelKey,
 	}
 	if d.Linger > 0 {
-		app.OnTerm, app.LingerTime = driver.Linger, d.Linger.Std()
+		app.OnTerm, app.LingerTime = driver.OnTermLinger, d.Linger.Std()
 	}
 	return app
 }
 
 // TerminationTime returns how long a real pod may take to terminate, excluding the linger
 // parameter: the preStop sleep, draining, and the kubelet's overhead.
-func (p Serving) Ending() time.Duration { return p.PreStop.Std() + scenario.AnswerLimit + notice }
+func (p ServingParams) TerminationTime() time.Duration {
+	return p.PreStop.Std() + scenario.RequestTimeout + sigtermDelay
+}
 
 // service returns the Service that receives the requests.
 func service(namespace string) *corev1.Service {
 	return &corev1.Service{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: Name},
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: ObjectName},
 		Spec: corev1.ServiceSpec{
-			Selector: map[string]string{"app": Name},
+			Selector: map[string]string{"app": ObjectName},
 			Ports:    []corev1.ServicePort{{Name: "http", Port: 80, TargetPort: intstr.FromInt32(driver.HTTPPort)}},
 		},
 	}
 }
 
 // baselineDuration is how long requests are sent before the script changes any pod.
-const before = 3 * time.Second
+const baselineDuration = 3 * time.Second
 
 // StartRequests returns an action that starts sending requests to the pods through their Service.
-func (s *Script) Serve(p Serving) Act {
-	if !p.Sends(s.Stage.On) {
+func (s *DeploymentScript) StartRequests(p ServingParams) Action {
+	if !p.SendsRequests(s.Driver.Capabilities) {
 		return func(context.Context) error { return nil }
 	}
-	start := s.Step(StepRequests, func(ctx context.Context) error {
-		if err := s.Stage.Client.Create(ctx, service(s.Stage.Namespace)); err != nil {
+	start := s.Step(StepStartRequests, func(ctx context.Context) error {
+		if err := s.Driver.Client.Create(ctx, service(s.Driver.Namespace)); err != nil {
 			return err
 		}
-		return s.Stage.Traffic.Start(ctx, driver.Load{Client: driver.HTTP, Service: Name, Port: 80, Rate: p.Rate, Limit: scenario.AnswerLimit})
+		return s.Driver.Traffic.Start(ctx, driver.TrafficConfig{Client: driver.HTTPClient, Service: ObjectName, Port: 80, Rate: p.Rate, Timeout: scenario.RequestTimeout})
 	})
-	wait := s.Step(StepBefore, func(ctx context.Context) error { return s.Stage.Pass(ctx, before) })
-	return func(ctx context.Context) error { return InOrder(ctx, start, wait) }
+	wait := s.Step(StepBaselineTraffic, func(ctx context.Context) error { return s.Driver.Sleep(ctx, baselineDuration) })
+	return func(ctx context.Context) error { return RunInOrder(ctx, start, wait) }
 }
 
 // StopRequests returns an action that stops the requests.
-func (s *Script) EndRequests(p Serving) Act {
-	if !p.Sends(s.Stage.On) {
+func (s *DeploymentScript) StopRequests(p ServingParams) Action {
+	if !p.SendsRequests(s.Driver.Capabilities) {
 		return func(context.Context) error { return nil }
 	}
-	return s.Step(StepEnd, s.Stage.Traffic.Stop)
+	return s.Step(StepStopRequests, s.Driver.Traffic.Stop)
 }

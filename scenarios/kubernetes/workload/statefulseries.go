@@ -10,19 +10,19 @@ import (
 )
 
 // ManualDeletionLabel marks a pod that the script deletes, as opposed to a controller.
-const ByHandLabel = "reckon.dev/deleted-by-hand"
+const ManualDeletionLabel = "reckon.dev/deleted-by-hand"
 
 // Names of StatefulSet series, in addition to Replicas, Template, LivenessConfirmed, Ready and
 // Existing.
 const (
-	Partition      = "partition"       // updateStrategy.rollingUpdate.partition
-	Unavailability = "maxUnavailable"  // maxUnavailable as the API server stored it
-	SpecObserved   = "observed"        // 1 when observedGeneration is current
-	CurrentName    = "currentRevision" // status.currentRevision
-	UpdateName     = "updateRevision"  // status.updateRevision
-	Completed      = "completed"       // 1 when the two revisions are equal
-	Updated        = "updatedReplicas" // status.updatedReplicas
-	StatusReplicas = "status.replicas" // status.replicas
+	Partition            = "partition"       // updateStrategy.rollingUpdate.partition
+	StoredMaxUnavailable = "maxUnavailable"  // maxUnavailable as the API server stored it
+	SpecObserved         = "observed"        // 1 when observedGeneration is current
+	CurrentRevision      = "currentRevision" // status.currentRevision
+	UpdateRevision       = "updateRevision"  // status.updateRevision
+	Completed            = "completed"       // 1 when the two revisions are equal
+	UpdatedReplicas      = "updatedReplicas" // status.updatedReplicas
+	StatusReplicas       = "status.replicas" // status.replicas
 )
 
 // Values that text series use for a missing pod and an unset field.
@@ -33,42 +33,42 @@ const (
 
 // PodStateAt, VersionAt and NonTerminatingAt name the series of one ordinal: its pod's full state,
 // its pod's version, and 1 while it has a pod that is not terminating.
-func PodAt(ordinal int) string     { return fmt.Sprintf("pod.%d", ordinal) }
-func VersionAt(ordinal int) string { return fmt.Sprintf("version.%d", ordinal) }
-func LiveAt(ordinal int) string    { return fmt.Sprintf("live.%d", ordinal) }
+func PodStateAt(ordinal int) string       { return fmt.Sprintf("pod.%d", ordinal) }
+func VersionAt(ordinal int) string        { return fmt.Sprintf("version.%d", ordinal) }
+func NonTerminatingAt(ordinal int) string { return fmt.Sprintf("live.%d", ordinal) }
 
 // NonTerminatingBelow names the series that counts non-terminating v1 pods with ordinals below
 // partition.
-func LiveBelow(partition int) string { return fmt.Sprintf("live.below.%d", partition) }
+func NonTerminatingBelow(partition int) string { return fmt.Sprintf("live.below.%d", partition) }
 
 // Suffixes that follow the version in a pod's state. A ready pod has none.
 const (
-	MarkUnready     = "?"
-	MarkTerminating = "-"
-	MarkFailed      = "!"
-	ByHand          = " by hand"
+	MarkUnready         = "?"
+	MarkTerminating     = "-"
+	MarkFailed          = "!"
+	MarkManuallyDeleted = " by hand"
 )
 
 // StatefulSetDefinitions defines the series of a StatefulSet with the given number of ordinals,
 // partitions and pod template versions.
-func StatefulDefinitions(ordinals int, partitions []int, versions ...string) []series.Definition {
+func StatefulSetDefinitions(ordinals int, partitions []int, versions ...string) []series.Definition {
 	defs := ofStatefulSet()
 	for i := range ordinals {
 		defs = append(defs,
-			ofPod(PodAt(i), i, "version of the pod, and ? unready, - terminating, ! failed", podState),
+			ofPod(PodStateAt(i), i, "version of the pod, and ? unready, - terminating, ! failed", podState),
 			ofPod(VersionAt(i), i, "version of the pod", podVersion),
-			pods(LiveAt(i), "", "1 while the pod exists and does not terminate", func(v *series.View) bool {
+			pods(NonTerminatingAt(i), "", "1 while the pod exists and does not terminate", func(v *series.View) bool {
 				return v.Metadata.Name == PodName(i) && isLive(v)
 			}),
 		)
 	}
 	for _, p := range partitions {
-		defs = append(defs, pods(LiveBelow(p), V1, fmt.Sprintf("live pods of v1 below ordinal %d", p), func(v *series.View) bool {
+		defs = append(defs, pods(NonTerminatingBelow(p), V1, fmt.Sprintf("live pods of v1 below ordinal %d", p), func(v *series.View) bool {
 			return isLive(v) && ordinalOf(v.Metadata.Name) < p
 		}))
 	}
 	for _, v := range versions {
-		defs = append(defs, pods(LiveOf(v), v, "pods that do not terminate", isLive), pods(ReadyOf(v), v, "ready pods", isReady))
+		defs = append(defs, pods(NonTerminatingOf(v), v, "pods that do not terminate", isLive), pods(ReadyOf(v), v, "ready pods", isReady))
 	}
 	return append(defs,
 		pods(Ready, "", "ready pods", isReady),
@@ -79,7 +79,7 @@ func StatefulDefinitions(ordinals int, partitions []int, versions ...string) []s
 func ofStatefulSet() []series.Definition {
 	set := func(name, doc string, value func(*series.View) (series.Value, bool)) series.Definition {
 		return series.Definition{Name: name, Doc: doc, Object: &series.FromObject{Resource: StatefulSets, Value: func(v *series.View) (series.Value, bool) {
-			if v.Metadata.Name != Name {
+			if v.Metadata.Name != ObjectName {
 				return series.Value{}, false
 			}
 			return value(v)
@@ -94,30 +94,30 @@ func ofStatefulSet() []series.Definition {
 		set(Partition, "the update's partition", func(v *series.View) (series.Value, bool) {
 			return integer(v.Spec.UpdateStrategy.RollingUpdate.Partition), true
 		}),
-		set(Unavailability, "maxUnavailable as it is stored", func(v *series.View) (series.Value, bool) {
+		set(StoredMaxUnavailable, "maxUnavailable as it is stored", func(v *series.View) (series.Value, bool) {
 			stored := strings.Trim(string(v.Spec.UpdateStrategy.RollingUpdate.MaxUnavailable), `"`)
 			if stored == "" {
 				stored = Unset
 			}
 			return series.Text(stored), true
 		}),
-		set(SpecObserved, "1 when the status speaks of the spec as it is", func(v *series.View) (series.Value, bool) { return truth(Observed(v)), true }),
-		set(CurrentName, "status.currentRevision", func(v *series.View) (series.Value, bool) { return name(v.Status.CurrentRevision) }),
-		set(UpdateName, "status.updateRevision", func(v *series.View) (series.Value, bool) { return name(v.Status.UpdateRevision) }),
+		set(SpecObserved, "1 when the status speaks of the spec as it is", func(v *series.View) (series.Value, bool) { return boolValue(IsGenerationObserved(v)), true }),
+		set(CurrentRevision, "status.currentRevision", func(v *series.View) (series.Value, bool) { return name(v.Status.CurrentRevision) }),
+		set(UpdateRevision, "status.updateRevision", func(v *series.View) (series.Value, bool) { return name(v.Status.UpdateRevision) }),
 		set(Completed, "1 when currentRevision and updateRevision are the same", func(v *series.View) (series.Value, bool) {
-			return truth(v.Status.CurrentRevision == v.Status.UpdateRevision), v.Status.CurrentRevision != ""
+			return boolValue(v.Status.CurrentRevision == v.Status.UpdateRevision), v.Status.CurrentRevision != ""
 		}),
-		set(Updated, "status.updatedReplicas", func(v *series.View) (series.Value, bool) {
+		set(UpdatedReplicas, "status.updatedReplicas", func(v *series.View) (series.Value, bool) {
 			return series.Number(float64(v.Status.UpdatedReplicas)), true
 		}),
 		set(StatusReplicas, "status.replicas", func(v *series.View) (series.Value, bool) { return series.Number(float64(v.Status.Replicas)), true }),
-		set(Answered, "1 once the controller observed what it was asked for last", answered),
+		set(LivenessConfirmed, "1 once the controller observed what it was asked for last", livenessConfirmed),
 	}
 }
 
 func ofPod(name string, ordinal int, doc string, value func(*series.View) string) series.Definition {
 	return series.Definition{Name: name, Doc: doc, Object: &series.FromObject{
-		Resource: Pods, Gone: new(series.Text(NoPod)), Value: func(v *series.View) (series.Value, bool) {
+		Resource: Pods, Deleted: new(series.Text(NoPod)), Value: func(v *series.View) (series.Value, bool) {
 			return series.Text(value(v)), v.Metadata.Name == PodName(ordinal)
 		},
 	}}
@@ -135,15 +135,15 @@ func podState(v *series.View) string {
 	case !isReady(v):
 		state += MarkUnready
 	}
-	if v.Metadata.Labels[ByHandLabel] != "" {
-		state += ByHand
+	if v.Metadata.Labels[ManualDeletionLabel] != "" {
+		state += MarkManuallyDeleted
 	}
 	return state
 }
 
 // ordinalOf returns the ordinal in a pod's name, or the maximum int if there is none.
 func ordinalOf(name string) int {
-	n, err := strconv.Atoi(strings.TrimPrefix(name, Name+"-"))
+	n, err := strconv.Atoi(strings.TrimPrefix(name, ObjectName+"-"))
 	if err != nil {
 		return int(^uint(0) >> 1)
 	}

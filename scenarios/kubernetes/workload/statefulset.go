@@ -13,38 +13,38 @@ import (
 )
 
 // StatefulSetParams holds the scenario parameters that configure a StatefulSet.
-type StatefulSet struct {
-	OwnStatefulSet
-	Replicas       int                `json:"replicas" min:"0" max:"50" doc:"replicas of the StatefulSet"`
-	Partition      int                `json:"partition" min:"0" max:"1000" doc:"updateStrategy.rollingUpdate.partition: ordinals below it stay"`
-	Policy         string             `json:"policy" enum:"OrderedReady,Parallel" doc:"podManagementPolicy"`
-	MaxUnavailable intorpercent.Share `json:"maxUnavailable" unset:"0" doc:"pods that an update may have down at once, a number or a percentage, which is rounded down, to at least 1; 0 leaves it unset"`
-	Linger         scenario.Duration  `json:"linger" doc:"how long a pod takes to terminate"`
+type StatefulSetParams struct {
+	StatefulSetSource
+	Replicas       int                       `json:"replicas" min:"0" max:"50" doc:"replicas of the StatefulSet"`
+	Partition      int                       `json:"partition" min:"0" max:"1000" doc:"updateStrategy.rollingUpdate.partition: ordinals below it stay"`
+	Policy         string                    `json:"policy" enum:"OrderedReady,Parallel" doc:"podManagementPolicy"`
+	MaxUnavailable intorpercent.IntOrPercent `json:"maxUnavailable" unset:"0" doc:"pods that an update may have down at once, a number or a percentage, which is rounded down, to at least 1; 0 leaves it unset"`
+	Linger         scenario.Duration         `json:"linger" doc:"how long a pod takes to terminate"`
 }
 
 // DefaultStatefulSet returns parameters with the Kubernetes API defaults.
-func DefaultStatefulSet(replicas int) StatefulSet {
-	return StatefulSet{Replicas: replicas, Policy: string(statefulset.OrderedReady)}
+func DefaultStatefulSet(replicas int) StatefulSetParams {
+	return StatefulSetParams{Replicas: replicas, Policy: string(statefulset.OrderedReady)}
 }
 
 // ModelSpec converts the parameters to the spec that the StatefulSet model uses.
-func (p StatefulSet) Spec() statefulset.Spec {
+func (p StatefulSetParams) ModelSpec() statefulset.Spec {
 	return statefulset.Spec{
 		Replicas: p.Replicas, Policy: statefulset.Policy(p.Policy), Partition: p.Partition, MaxUnavailable: p.MaxUnavailable,
 	}
 }
 
 // PodName returns the name of the pod at an ordinal.
-func PodName(ordinal int) string { return fmt.Sprintf("%s-%d", Name, ordinal) }
+func PodName(ordinal int) string { return fmt.Sprintf("%s-%d", ObjectName, ordinal) }
 
 // revisionHistoryLimit is the API's default.
 const revisionHistoryLimit = 10
 
 // BuildStatefulSet returns the StatefulSet object for these parameters, with the given pod template
 // version.
-func (p StatefulSet) StatefulSet(namespace, version string) (*appsv1.StatefulSet, error) {
+func (p StatefulSetParams) BuildStatefulSet(namespace, version string) (*appsv1.StatefulSet, error) {
 	set := &appsv1.StatefulSet{}
-	if err := read("workload/statefulset.yaml", namespace, set); err != nil {
+	if err := readManifest("workload/statefulset.yaml", namespace, set); err != nil {
 		return nil, err
 	}
 	rolling := &appsv1.RollingUpdateStatefulSetStrategy{Partition: new(int32(p.Partition))}
@@ -55,18 +55,18 @@ func (p StatefulSet) StatefulSet(namespace, version string) (*appsv1.StatefulSet
 	set.Spec.PodManagementPolicy = appsv1.PodManagementPolicyType(p.Policy)
 	set.Spec.RevisionHistoryLimit = new(int32(revisionHistoryLimit))
 	set.Spec.UpdateStrategy = appsv1.StatefulSetUpdateStrategy{Type: appsv1.RollingUpdateStatefulSetStrategyType, RollingUpdate: rolling}
-	mark(&set.Spec.Template, version)
-	linger(&set.Spec.Template, p.Linger.Std())
+	setVersionLabel(&set.Spec.Template, version)
+	setTerminationDelay(&set.Spec.Template, p.Linger.Std())
 	return set, nil
 }
 
 // Model returns the model rules for the run's kube-controller-manager version, and the spec as the
 // run's API server would store it.
-func (p StatefulSet) Model(versions map[string]string) (rules statefulset.Rules, spec statefulset.Spec) {
+func (p StatefulSetParams) Model(versions map[string]string) (rules statefulset.Rules, spec statefulset.Spec) {
 	rules, _ = statefulset.RulesFor(scenario.ControllerManagerVersion(versions))
-	spec = p.Spec()
+	spec = p.ModelSpec()
 	if !StoresMaxUnavailable(versions) {
-		spec.MaxUnavailable = intorpercent.Share{}
+		spec.MaxUnavailable = intorpercent.IntOrPercent{}
 	}
 	return rules, spec
 }
@@ -79,16 +79,16 @@ func StoresMaxUnavailable(versions map[string]string) bool {
 }
 
 // BasePrediction returns a prediction with the model name and notes, but no series or claims.
-func (p StatefulSet) Prediction(versions map[string]string) judge.Prediction {
+func (p StatefulSetParams) BasePrediction(versions map[string]string) judge.Prediction {
 	rules, _ := p.Model(versions)
-	out := judge.Prediction{Model: "statefulset " + string(rules.Group), Notes: p.Origin.Remarks()}
-	out.Notes = append(out.Notes, p.gates(rules, versions)...)
+	out := judge.Prediction{Model: "statefulset " + string(rules.Group), Notes: p.Origin.PredictionNotes()}
+	out.Notes = append(out.Notes, p.featureGateNotes(rules, versions)...)
 	return out
 }
 
 // featureGateNotes returns a note if maxUnavailable is dropped or ignored. The API server and the
 // controller manager each have a feature gate for it, whose default depends on the version.
-func (p StatefulSet) gates(rules statefulset.Rules, versions map[string]string) []string {
+func (p StatefulSetParams) featureGateNotes(rules statefulset.Rules, versions map[string]string) []string {
 	switch {
 	case p.MaxUnavailable.Value == 0:
 		return nil

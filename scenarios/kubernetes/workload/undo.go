@@ -21,12 +21,12 @@ import (
 // Undo does what `kubectl rollout undo --to-revision` does and returns the message that kubectl
 // would print. Revision 0 means the previous revision. Unlike kubectl, it does not restore
 // ReplicaSet annotations such as the change cause, because drills set none.
-func (s *Script) Undo(ctx context.Context, revision int) (string, error) {
+func (s *DeploymentScript) Undo(ctx context.Context, revision int) (string, error) {
 	d, sets := &appsv1.Deployment{}, &appsv1.ReplicaSetList{}
-	if err := s.Stage.Client.Get(ctx, client.ObjectKey{Namespace: s.Stage.Namespace, Name: Name}, d); err != nil {
+	if err := s.Driver.Client.Get(ctx, client.ObjectKey{Namespace: s.Driver.Namespace, Name: ObjectName}, d); err != nil {
 		return "", err
 	}
-	if err := s.Stage.Client.List(ctx, sets, client.InNamespace(s.Stage.Namespace)); err != nil {
+	if err := s.Driver.Client.List(ctx, sets, client.InNamespace(s.Driver.Namespace)); err != nil {
 		return "", err
 	}
 	template, err := templateOf(d, sets.Items, revision)
@@ -41,10 +41,10 @@ func (s *Script) Undo(ctx context.Context, revision int) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if err := s.Stage.Client.Patch(ctx, d, client.RawPatch(types.JSONPatchType, body)); err != nil {
+	if err := s.Driver.Client.Patch(ctx, d, client.RawPatch(types.JSONPatchType, body)); err != nil {
 		return "", fmt.Errorf("undoing the Deployment: %w", err)
 	}
-	s.written = d.Generation
+	s.lastGeneration = d.Generation
 	return "rolled back", nil
 }
 

@@ -12,7 +12,7 @@ import (
 
 func TestTheTemplateOfARevision(t *testing.T) {
 	t.Parallel()
-	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Name: Name, UID: "ours"}}
+	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Name: ObjectName, UID: "ours"}}
 	set := func(owner *appsv1.Deployment, revision, version string) appsv1.ReplicaSet {
 		rs := appsv1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{
 			Annotations:     map[string]string{revisionAnnotation: revision},
@@ -21,7 +21,7 @@ func TestTheTemplateOfARevision(t *testing.T) {
 		rs.Spec.Template.Labels = map[string]string{driver.VersionLabel: version}
 		return rs
 	}
-	other := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Name: Name, UID: "of the same name, before"}}
+	other := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Name: ObjectName, UID: "of the same name, before"}}
 	sets := []appsv1.ReplicaSet{set(d, "10", V3), set(d, "2", V1), set(other, "9", "theirs"), set(d, "", "unnumbered"), set(d, "4", V2)}
 	for name, tt := range map[string]struct {
 		sets     []appsv1.ReplicaSet

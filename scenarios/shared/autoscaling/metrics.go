@@ -20,7 +20,7 @@ import (
 
 // MetricsAPIStub imitates a metrics API with a CustomResourceDefinition whose objects are the
 // metric values.
-type Stub struct {
+type MetricsAPIStub struct {
 	// Manifest is the path of the CRD, relative to the manifests directory.
 	Manifest string
 	// Kind is the kind of the metric objects.
@@ -29,14 +29,14 @@ type Stub struct {
 
 // PodMetrics is the stub of the resource metrics API
 // (k8s.io/metrics/pkg/apis/metrics/v1beta1/types.go:75, v0.37.2).
-var PodMetrics = Stub{
+var PodMetrics = MetricsAPIStub{
 	Manifest: "workload/podmetrics.yaml", Kind: schema.GroupVersionKind{Group: "metrics.k8s.io", Version: "v1beta1", Kind: "PodMetrics"},
 }
 
 // NewPodMetrics returns a PodMetrics object for pod. The usage map holds a quantity for each
 // resource.
-func PodReading(pod *corev1.Pod, at time.Time, usage map[string]any) *unstructured.Unstructured {
-	object := PodMetrics.Reading(pod.Namespace, pod.Name)
+func NewPodMetrics(pod *corev1.Pod, at time.Time, usage map[string]any) *unstructured.Unstructured {
+	object := PodMetrics.NewObject(pod.Namespace, pod.Name)
 	object.Object["timestamp"], object.Object["window"] = at.UTC().Format(time.RFC3339), "10s"
 	object.Object["containers"] = []any{map[string]any{"name": pod.Spec.Containers[0].Name, "usage": usage}}
 	object.SetLabels(pod.Labels)
@@ -44,9 +44,9 @@ func PodReading(pod *corev1.Pod, at time.Time, usage map[string]any) *unstructur
 }
 
 // Install creates the CRD and waits until the API server serves it.
-func (s Stub) Serve(ctx context.Context, st *driver.Stage) error {
+func (s MetricsAPIStub) Install(ctx context.Context, st *driver.Driver) error {
 	definition := &unstructured.Unstructured{}
-	if err := Read(s.Manifest, &definition.Object); err != nil {
+	if err := ReadManifest(s.Manifest, &definition.Object); err != nil {
 		return err
 	}
 	if err := st.Client.Create(ctx, definition); err != nil {
@@ -62,14 +62,14 @@ func (s Stub) Serve(ctx context.Context, st *driver.Stage) error {
 		if ctx.Err() != nil {
 			return fmt.Errorf("the metrics API does not answer: %w", err)
 		}
-		if err := st.Pass(ctx, 100*time.Millisecond); err != nil {
+		if err := st.Sleep(ctx, 100*time.Millisecond); err != nil {
 			return err
 		}
 	}
 }
 
 // NewObject returns an empty metric object with the given name.
-func (s Stub) Reading(namespace, name string) *unstructured.Unstructured {
+func (s MetricsAPIStub) NewObject(namespace, name string) *unstructured.Unstructured {
 	object := &unstructured.Unstructured{Object: map[string]any{}}
 	object.SetGroupVersionKind(s.Kind)
 	object.SetNamespace(namespace)
@@ -79,18 +79,18 @@ func (s Stub) Reading(namespace, name string) *unstructured.Unstructured {
 
 // NewHPA reads an HPA from a path relative to the manifests directory and sets its namespace and
 // replica bounds.
-func Autoscaler(manifest, namespace string, least, most int) (*autoscalingv2.HorizontalPodAutoscaler, error) {
+func NewHPA(manifest, namespace string, minimum, maximum int) (*autoscalingv2.HorizontalPodAutoscaler, error) {
 	out := &autoscalingv2.HorizontalPodAutoscaler{}
-	if err := Read(manifest, out); err != nil {
+	if err := ReadManifest(manifest, out); err != nil {
 		return nil, err
 	}
 	out.Namespace = namespace
-	out.Spec.MinReplicas, out.Spec.MaxReplicas = new(int32(least)), int32(most)
+	out.Spec.MinReplicas, out.Spec.MaxReplicas = new(int32(minimum)), int32(maximum)
 	return out, nil
 }
 
 // ReadManifest decodes an embedded manifest, given its path relative to the manifests directory.
-func Read(file string, into any) error {
+func ReadManifest(file string, into any) error {
 	text, err := manifests.Files.ReadFile(file)
 	if err == nil {
 		err = utilyaml.UnmarshalStrict(text, into)

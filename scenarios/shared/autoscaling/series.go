@@ -11,45 +11,45 @@ const SyncPeriod = 5 * time.Second
 
 // MaxSyncInterval is the longest expected time between two syncs, including the sync itself. A busy
 // machine took 5.4 s.
-const AtMost = SyncPeriod + time.Second
+const MaxSyncInterval = SyncPeriod + time.Second
 
 // MinSyncs returns the minimum number of HPA syncs within d.
-func Syncs(d time.Duration) int { return int((d - 100*time.Millisecond) / AtMost) }
+func MinSyncs(d time.Duration) int { return int((d - 100*time.Millisecond) / MaxSyncInterval) }
 
 // HPAs is the recorded resource name of HorizontalPodAutoscalers.
-const Autoscalers = "horizontalpodautoscalers.autoscaling"
+const HPAs = "horizontalpodautoscalers.autoscaling"
 
 // Names of the HPA's time series.
 const (
-	Desired = "desired" // status.desiredReplicas
-	Active  = "active"  // condition ScalingActive as status/reason
-	Pulse   = "pulse"   // the heartbeat counter that the HPA last read
+	DesiredReplicas = "desired" // status.desiredReplicas
+	ScalingActive   = "active"  // condition ScalingActive as status/reason
+	Heartbeat       = "pulse"   // the heartbeat counter that the HPA last read
 )
 
 // ValidMetricFound is the value of the ScalingActive series for a working HPA.
-const Valid = "True/ValidMetricFound"
+const ValidMetricFound = "True/ValidMetricFound"
 
 // Definitions defines the HPA's series; pulse extracts the heartbeat counter from a metric. The
 // controller writes the status only when it changes, so without a heartbeat most syncs would be
 // invisible.
 func Definitions(pulse func(series.CurrentMetric) (text string, ok bool)) []series.Definition {
 	return []series.Definition{
-		Of(Desired, "status.desiredReplicas of the autoscaler", func(v *series.View) (series.Value, bool) {
+		DefineSeries(DesiredReplicas, "status.desiredReplicas of the autoscaler", func(v *series.View) (series.Value, bool) {
 			return series.Number(float64(v.Status.DesiredReplicas)), len(v.Status.Conditions) > 0
 		}),
-		Of(Active, "condition ScalingActive of the autoscaler, status and reason", active),
-		Of(Pulse, "the counter as the autoscaler computed it", Reading(pulse)),
+		DefineSeries(ScalingActive, "condition ScalingActive of the autoscaler, status and reason", active),
+		DefineSeries(Heartbeat, "the counter as the autoscaler computed it", MetricValue(pulse)),
 	}
 }
 
 // DefineSeries defines a series that is read from the HPA object.
-func Of(name, doc string, value func(*series.View) (series.Value, bool)) series.Definition {
-	return series.Definition{Name: name, Doc: doc, Object: &series.FromObject{Resource: Autoscalers, Value: value}}
+func DefineSeries(name, doc string, value func(*series.View) (series.Value, bool)) series.Definition {
+	return series.Definition{Name: name, Doc: doc, Object: &series.FromObject{Resource: HPAs, Value: value}}
 }
 
 // MetricValue returns a function that reads the first entry of status.currentMetrics that the given
 // function accepts.
-func Reading(of func(series.CurrentMetric) (text string, ok bool)) func(*series.View) (series.Value, bool) {
+func MetricValue(of func(series.CurrentMetric) (text string, ok bool)) func(*series.View) (series.Value, bool) {
 	return func(v *series.View) (series.Value, bool) {
 		for _, m := range v.Status.CurrentMetrics {
 			if text, ok := of(m); ok {
@@ -61,10 +61,10 @@ func Reading(of func(series.CurrentMetric) (text string, ok bool)) func(*series.
 }
 
 // IsStableAt returns a predicate that matches a working HPA with the given desiredReplicas.
-func Rests(replicas int) func(*series.View) bool {
+func IsStableAt(replicas int) func(*series.View) bool {
 	return func(v *series.View) bool {
 		condition, _ := active(v)
-		return v.Status.DesiredReplicas == replicas && condition.Text == Valid
+		return v.Status.DesiredReplicas == replicas && condition.Text == ValidMetricFound
 	}
 }
 

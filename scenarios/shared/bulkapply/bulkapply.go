@@ -24,15 +24,15 @@ const pods = "pods"
 
 // RejectionLogName is the component name under which objects that the API server rejects are
 // recorded.
-const Rejected = "reckon/rejected"
+const RejectionLogName = "reckon/rejected"
 
 // RecordRejection records that the API server rejected an object.
-func Reject(st *driver.Stage, o manifest.Object, err error) {
-	st.Recorder.LogLine(Rejected)(fmt.Sprintf("%s (%s): %s", o, o.Place(), strings.Join(strings.Fields(err.Error()), " ")))
+func RecordRejection(st *driver.Driver, o manifest.Object, err error) {
+	st.Recorder.LogLine(RejectionLogName)(fmt.Sprintf("%s (%s): %s", o, o.Location(), strings.Join(strings.Fields(err.Error()), " ")))
 }
 
 // NewEmptyObject returns an object that has only a type, a namespace and a name.
-func Bare(version, kind, namespace, name string) *unstructured.Unstructured {
+func NewEmptyObject(version, kind, namespace, name string) *unstructured.Unstructured {
 	out := &unstructured.Unstructured{}
 	out.SetAPIVersion(version)
 	out.SetKind(kind)
@@ -43,7 +43,7 @@ func Bare(version, kind, namespace, name string) *unstructured.Unstructured {
 
 // Create creates the objects, along with any missing namespaces and anything else that their pods
 // need for admission. It records the objects that the API server rejects and continues.
-func Create(ctx context.Context, st *driver.Stage, objects []manifest.Object) error {
+func Create(ctx context.Context, st *driver.Driver, objects []manifest.Object) error {
 	there := map[string]bool{}
 	for _, o := range objects {
 		there[o.String()] = true
@@ -52,16 +52,16 @@ func Create(ctx context.Context, st *driver.Stage, objects []manifest.Object) er
 		if there["Namespace "+o.GetNamespace()] || o.GetNamespace() == "" {
 			continue
 		}
-		if err := ensure(ctx, st, Bare("v1", "Namespace", "", o.GetNamespace())); err != nil {
+		if err := ensure(ctx, st, NewEmptyObject("v1", "Namespace", "", o.GetNamespace())); err != nil {
 			return err
 		}
 	}
 	for _, o := range objects {
-		for _, ref := range manifest.Admission(o) {
+		for _, ref := range manifest.AdmissionReferences(o) {
 			if there[ref.String()] {
 				continue
 			}
-			if err := ensure(ctx, st, madeUp(ref)); err != nil {
+			if err := ensure(ctx, st, placeholderFor(ref)); err != nil {
 				return err
 			}
 		}
@@ -72,15 +72,15 @@ func Create(ctx context.Context, st *driver.Stage, objects []manifest.Object) er
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case err != nil && !apierrors.IsAlreadyExists(err):
-			Reject(st, o, err)
+			RecordRejection(st, o, err)
 		}
 	}
 	return nil
 }
 
-func madeUp(ref manifest.Reference) *unstructured.Unstructured {
+func placeholderFor(ref manifest.Reference) *unstructured.Unstructured {
 	version := map[string]string{"ServiceAccount": "v1", "PriorityClass": "scheduling.k8s.io/v1", "RuntimeClass": "node.k8s.io/v1"}[ref.Kind]
-	o := Bare(version, ref.Kind, ref.Namespace, ref.Name)
+	o := NewEmptyObject(version, ref.Kind, ref.Namespace, ref.Name)
 	switch ref.Kind {
 	case "PriorityClass": // the placeholder must not cause preemption
 		o.Object["value"], o.Object["preemptionPolicy"] = int64(0), string(corev1.PreemptNever)
@@ -90,7 +90,7 @@ func madeUp(ref manifest.Reference) *unstructured.Unstructured {
 	return o
 }
 
-func ensure(ctx context.Context, st *driver.Stage, o client.Object) error {
+func ensure(ctx context.Context, st *driver.Driver, o client.Object) error {
 	if err := st.Client.Create(ctx, o); err != nil && !apierrors.IsAlreadyExists(err) {
 		return fmt.Errorf("making %s %s: %w", o.GetObjectKind().GroupVersionKind().Kind, o.GetName(), err)
 	}
@@ -99,41 +99,41 @@ func ensure(ctx context.Context, st *driver.Stage, o client.Object) error {
 
 // BindPods binds unschedulable pods to nodes until ctx ends. Simulated nodes do not have the
 // labels, zones and volumes that real manifests require.
-func BindPods(ctx context.Context, st *driver.Stage) <-chan error {
+func BindPods(ctx context.Context, st *driver.Driver) <-chan error {
 	done := make(chan error, 1)
 	go func() { done <- bind(ctx, st) }()
 	return done
 }
 
-func bind(ctx context.Context, st *driver.Stage) error {
+func bind(ctx context.Context, st *driver.Driver) error {
 	nodes, err := st.Kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
 	if err != nil || len(nodes.Items) == 0 {
-		return ended(ctx, fmt.Errorf("listing nodes to bind pods to: %w", err))
+		return ignoreIfStopped(ctx, fmt.Errorf("listing nodes to bind pods to: %w", err))
 	}
 	for n := 0; ; n++ {
-		var pod recorder.State
-		pod, err = st.Recorder.Wait(ctx, pods, "", func(o recorder.State) bool {
+		var pod recorder.ObjectState
+		pod, err = st.Recorder.Wait(ctx, pods, "", func(o recorder.ObjectState) bool {
 			var v series.View
-			return json.Unmarshal(o.Body, &v) == nil && v.Spec.NodeName == "" && v.Is(string(corev1.PodScheduled), string(corev1.ConditionFalse))
+			return json.Unmarshal(o.Body, &v) == nil && v.Spec.NodeName == "" && v.HasCondition(string(corev1.PodScheduled), string(corev1.ConditionFalse))
 		})
 		if err != nil {
-			return ended(ctx, err)
+			return ignoreIfStopped(ctx, err)
 		}
 		target := nodes.Items[n%len(nodes.Items)].Name
 		err := st.Kube.CoreV1().Pods(pod.Namespace).Bind(ctx, &corev1.Binding{
 			ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name}, Target: corev1.ObjectReference{Kind: "Node", Name: target},
 		}, metav1.CreateOptions{})
 		if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
-			return ended(ctx, fmt.Errorf("binding pod %s/%s: %w", pod.Namespace, pod.Name, err))
+			return ignoreIfStopped(ctx, fmt.Errorf("binding pod %s/%s: %w", pod.Namespace, pod.Name, err))
 		}
 		if err := st.Recorder.Sync(ctx, pods); err != nil {
-			return ended(ctx, err)
+			return ignoreIfStopped(ctx, err)
 		}
 	}
 }
 
 // ignoreIfStopped returns nil if the script has ended, since that is what caused err.
-func ended(ctx context.Context, err error) error {
+func ignoreIfStopped(ctx context.Context, err error) error {
 	if ctx.Err() != nil || errors.Is(err, recorder.ErrStopped) {
 		return nil
 	}

@@ -23,7 +23,7 @@ const pairs = 5
 // same binaries. The embedded cluster also uses TLS for etcd and waits for ready nodes; kwokctl's
 // has no nodes.
 func BenchmarkClusterUp(b *testing.B) {
-	dir := tier.Binaries(b)
+	dir := tier.BinariesDir(b)
 	cfg := embedded.Config{Root: b.TempDir(), Binaries: embedded.BinariesIn(dir)}
 	other := newKwokctl(b, cfg.Binaries)
 	// Warm up outside the measurement: compute the digests, which the build cache normally
@@ -33,7 +33,7 @@ func BenchmarkClusterUp(b *testing.B) {
 		b.Fatal(err)
 	}
 	cfg.Digests = map[string]string{}
-	for fact, digest := range first.Facts() {
+	for fact, digest := range first.Metadata() {
 		if component, ok := strings.CutPrefix(fact, "digest/"); ok {
 			cfg.Digests[component] = digest
 		}
@@ -41,7 +41,7 @@ func BenchmarkClusterUp(b *testing.B) {
 	if err := first.Down(b.Context()); err != nil {
 		b.Fatal(err)
 	}
-	var up, down, otherUp, otherDown, ratio measure.Numbers
+	var up, down, otherUp, otherDown, ratio measure.Samples
 	for b.Loop() {
 		for i := range pairs {
 			upAndDown(b, cfg, &up, &down)
@@ -65,7 +65,7 @@ func BenchmarkClusterUp(b *testing.B) {
 	ratio.Report(b, "up/kwokctl_up")
 }
 
-func upAndDown(b *testing.B, cfg embedded.Config, up, down *measure.Numbers) {
+func upAndDown(b *testing.B, cfg embedded.Config, up, down *measure.Samples) {
 	b.Helper()
 	var c *embedded.Cluster
 	var err error

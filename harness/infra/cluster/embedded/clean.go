@@ -48,7 +48,7 @@ func Down(ctx context.Context, root, name string) error {
 
 // Clean removes what crashed runs left under root: orphaned processes, abandoned clusters and
 // partly created or removed directories. If all is true, it removes every cluster.
-func Clean(ctx context.Context, root string, all bool) ([]cluster.Removed, error) {
+func Clean(ctx context.Context, root string, all bool) ([]cluster.RemovedResource, error) {
 	root, err := filepath.Abs(root)
 	if err != nil {
 		return nil, err
@@ -64,7 +64,7 @@ func Clean(ctx context.Context, root string, all bool) ([]cluster.Removed, error
 	defer unlock()
 	states, err := readStates(root)
 	errs := []error{err}
-	var removed []cluster.Removed
+	var removed []cluster.RemovedResource
 	for name, s := range states {
 		if !all && !s.abandoned() {
 			continue
@@ -81,7 +81,7 @@ func Clean(ctx context.Context, root string, all bool) ([]cluster.Removed, error
 
 // removeCluster kills the processes that carry the cluster's mark or are listed in its state file,
 // then removes its directory.
-func removeCluster(ctx context.Context, root, name string) ([]cluster.Removed, error) {
+func removeCluster(ctx context.Context, root, name string) ([]cluster.RemovedResource, error) {
 	removed, err := killMarked(ctx, func(m process.Mark) bool { return m.Root == root && m.Cluster == name })
 	errs := []error{err}
 	dir := clusterDir(root, name)
@@ -93,7 +93,7 @@ func removeCluster(ctx context.Context, root, name string) ([]cluster.Removed, e
 		for _, p := range s.Processes {
 			if p.Identity.Alive() {
 				errs = append(errs, p.Identity.Kill(ctx))
-				removed = append(removed, cluster.Removed{Cluster: name, Kind: "process", What: describe(p.Identity, p.Name)})
+				removed = append(removed, cluster.RemovedResource{Cluster: name, Kind: "process", What: describe(p.Identity, p.Name)})
 			}
 		}
 	}
@@ -103,11 +103,11 @@ func removeCluster(ctx context.Context, root, name string) ([]cluster.Removed, e
 	if err := removeTree(dir); err != nil {
 		return removed, err
 	}
-	return append(removed, cluster.Removed{Cluster: name, Kind: "directory", What: dir}), nil
+	return append(removed, cluster.RemovedResource{Cluster: name, Kind: "directory", What: dir}), nil
 }
 
 // removeOrphans kills processes of clusters whose directory is gone.
-func removeOrphans(ctx context.Context, root string, all bool) ([]cluster.Removed, error) {
+func removeOrphans(ctx context.Context, root string, all bool) ([]cluster.RemovedResource, error) {
 	return killMarked(ctx, func(m process.Mark) bool {
 		if m.Root != root || (!all && m.Owner.Alive()) {
 			return false
@@ -118,8 +118,8 @@ func removeOrphans(ctx context.Context, root string, all bool) ([]cluster.Remove
 }
 
 // killMarked kills matching processes until none remain, because one may fork while being killed.
-func killMarked(ctx context.Context, match func(process.Mark) bool) ([]cluster.Removed, error) {
-	var removed []cluster.Removed
+func killMarked(ctx context.Context, match func(process.Mark) bool) ([]cluster.RemovedResource, error) {
+	var removed []cluster.RemovedResource
 	for {
 		strays, err := process.Marked(match)
 		if err != nil || len(strays) == 0 {
@@ -129,7 +129,7 @@ func killMarked(ctx context.Context, match func(process.Mark) bool) ([]cluster.R
 			if err := stray.Identity.Kill(ctx); err != nil {
 				return removed, err
 			}
-			removed = append(removed, cluster.Removed{Cluster: stray.Mark.Cluster, Kind: "process", What: describe(stray.Identity, stray.Mark.Name)})
+			removed = append(removed, cluster.RemovedResource{Cluster: stray.Mark.Cluster, Kind: "process", What: describe(stray.Identity, stray.Mark.Name)})
 		}
 	}
 }
@@ -139,15 +139,15 @@ func describe(i process.Identity, name string) string { return fmt.Sprintf("%s (
 // removeScratch removes temporary directories left by a process that died while creating or
 // removing a cluster. A new cluster's directory name contains its creator's PID. If that PID is in
 // use, the directory is left for the next clean-up.
-func removeScratch(root string) ([]cluster.Removed, error) {
+func removeScratch(root string) ([]cluster.RemovedResource, error) {
 	entries, err := os.ReadDir(root)
 	if err != nil {
 		return nil, err
 	}
-	var removed []cluster.Removed
+	var removed []cluster.RemovedResource
 	var errs []error
 	for _, entry := range entries {
-		if !isScratch(entry.Name()) || makerAlive(entry.Name()) {
+		if !isScratch(entry.Name()) || creatorAlive(entry.Name()) {
 			continue
 		}
 		dir := filepath.Join(root, entry.Name())
@@ -155,12 +155,12 @@ func removeScratch(root string) ([]cluster.Removed, error) {
 			errs = append(errs, err)
 			continue
 		}
-		removed = append(removed, cluster.Removed{Kind: "directory", What: dir})
+		removed = append(removed, cluster.RemovedResource{Kind: "directory", What: dir})
 	}
 	return removed, errors.Join(errs...)
 }
 
-func makerAlive(entry string) bool {
+func creatorAlive(entry string) bool {
 	rest, ok := strings.CutPrefix(entry, scratchPrefix+"new-")
 	if !ok {
 		return false

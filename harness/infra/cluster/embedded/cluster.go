@@ -25,20 +25,20 @@ var (
 
 // Cluster is a running cluster whose control plane consists of local processes.
 type Cluster struct {
-	cfg   Config
-	lay   layout
-	plan  blueprint
-	creds *credentials
-	probe *probes
-	sup   *process.Supervisor
+	cfg    Config
+	layout layout
+	plan   blueprint
+	creds  *credentials
+	probe  *probes
+	sup    *process.Supervisor
 
 	mu           sync.Mutex
 	state        *state
-	parts        map[string]*process.Process
+	processes    map[string]*process.Process
 	reservations map[string]*reservation
 	down         bool
 	err          error
-	facts        cluster.Facts
+	facts        cluster.Metadata
 
 	failOnce sync.Once
 	done     chan struct{}
@@ -57,13 +57,13 @@ func (c *Cluster) Fidelity() string { return fidelity }
 func (c *Cluster) RESTConfig() *rest.Config { return c.creds.restConfig(c.plan.url(portAPIServer)) }
 
 // Kubeconfig returns the path of the administrator's kubeconfig (mode 0600).
-func (c *Cluster) Kubeconfig() string { return c.lay.kubeconfig() }
+func (c *Cluster) Kubeconfig() string { return c.layout.kubeconfig() }
 
 // Dir returns the cluster's state directory.
-func (c *Cluster) Dir() string { return c.lay.dir }
+func (c *Cluster) Dir() string { return c.layout.dir }
 
 // LogDir returns the log directory. Down deletes it, so copy any logs that must be kept.
-func (c *Cluster) LogDir() string { return c.lay.logs() }
+func (c *Cluster) LogDir() string { return c.layout.logs() }
 
 // Supervisor returns the supervisor for programs tied to this cluster, such as controllers under
 // test. They are killed with the cluster, and Clean can find them.
@@ -73,11 +73,11 @@ func (c *Cluster) Supervisor() *process.Supervisor { return c.sup }
 func (c *Cluster) Processes() map[string]*process.Process {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return maps.Clone(c.parts)
+	return maps.Clone(c.processes)
 }
 
 // Metadata returns the cluster's metadata, such as component versions.
-func (c *Cluster) Facts() cluster.Facts {
+func (c *Cluster) Metadata() cluster.Metadata {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return maps.Clone(c.facts)
@@ -117,12 +117,12 @@ func (c *Cluster) start(ctx context.Context, component string) error {
 	}
 	p, err := c.sup.Start(ctx, spec)
 	if err != nil {
-		return explain(err)
+		return explainDiskError(err)
 	}
-	c.parts[component] = p
+	c.processes[component] = p
 	c.state.record(p)
 	go c.watch(p)
-	return c.state.write(c.lay)
+	return c.state.write(c.layout)
 }
 
 // record adds a process to the state, replacing any earlier one of the same name.
@@ -153,7 +153,7 @@ var restartable = map[string]func(*probes, context.Context) error{
 }
 
 // restartableProcess returns a component's process, or an error if it cannot be restarted.
-func (c *Cluster) part(component string) (*process.Process, error) {
+func (c *Cluster) restartableProcess(component string) (*process.Process, error) {
 	if restartable[component] == nil {
 		return nil, fmt.Errorf("cluster %s: %q cannot be restarted, only %s", c.cfg.Name, component, strings.Join(slices.Sorted(maps.Keys(restartable)), " and "))
 	}
@@ -167,7 +167,7 @@ func (c *Cluster) part(component string) (*process.Process, error) {
 // graceful stop: after SIGTERM the API server keeps running while any request is open, so the
 // outage would have no defined start.
 func (c *Cluster) StopComponent(ctx context.Context, component string) error {
-	p, err := c.part(component)
+	p, err := c.restartableProcess(component)
 	if err != nil {
 		return err
 	}
@@ -176,7 +176,7 @@ func (c *Cluster) StopComponent(ctx context.Context, component string) error {
 
 // StartComponent starts a stopped component on the same port and waits until it is ready.
 func (c *Cluster) StartComponent(ctx context.Context, component string) error {
-	p, err := c.part(component)
+	p, err := c.restartableProcess(component)
 	if err != nil {
 		return err
 	}
@@ -186,7 +186,7 @@ func (c *Cluster) StartComponent(ctx context.Context, component string) error {
 	if err := c.start(ctx, component); err != nil {
 		return err
 	}
-	ctx, cancel := c.unlessFailed(ctx)
+	ctx, cancel := c.cancelOnFailure(ctx)
 	defer cancel()
 	return restartable[component](c.probe, ctx)
 }
@@ -212,7 +212,7 @@ func (c *Cluster) RestartComponent(ctx context.Context, component string) error 
 
 // cancelOnFailure returns a context that is canceled when the cluster fails, with the failure as
 // its cause.
-func (c *Cluster) unlessFailed(ctx context.Context) (context.Context, context.CancelFunc) {
+func (c *Cluster) cancelOnFailure(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	stop := make(chan struct{})
 	go func() {
@@ -253,18 +253,18 @@ func (c *Cluster) Down(ctx context.Context) error {
 	}
 	if err != nil {
 		// A process did not exit. Keep the directory so that Clean can find it.
-		return c.left(err)
+		return c.cleanupError(err)
 	}
-	return c.left(removeTree(c.lay.dir))
+	return c.cleanupError(removeTree(c.layout.dir))
 }
 
 // cleanupError wraps a failed removal in an error that lists what remains.
-func (c *Cluster) left(err error) error {
-	return cluster.Left(fmt.Sprintf("cluster %s (its processes, and %s)", c.cfg.Name, c.lay.dir), err)
+func (c *Cluster) cleanupError(err error) error {
+	return cluster.WrapCleanupError(fmt.Sprintf("cluster %s (its processes, and %s)", c.cfg.Name, c.layout.dir), err)
 }
 
 // detach releases this program's resources and leaves the cluster running.
-func (c *Cluster) release(ctx context.Context) error {
+func (c *Cluster) detach(ctx context.Context) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, r := range c.reservations {

@@ -57,11 +57,11 @@ func portNames() []string {
 
 // blueprint builds the command line of each component.
 type blueprint struct {
-	name  string
-	lay   layout
-	ports map[string]int
-	bins  map[string]string
-	audit bool
+	name   string
+	layout layout
+	ports  map[string]int
+	bins   map[string]string
+	audit  bool
 }
 
 func (b blueprint) url(port string) string {
@@ -72,10 +72,10 @@ func (b blueprint) spec(component string) process.Spec {
 	spec := process.Spec{
 		Name:    component,
 		Path:    b.bins[component],
-		Dir:     b.lay.dir,
-		LogPath: b.lay.log(component),
+		Dir:     b.layout.dir,
+		LogPath: b.layout.log(component),
 		// Use a separate HOME, because kwok reads ~/.kwok/kwok.yaml and client-go reads ~/.kube.
-		Env: []string{"HOME=" + b.lay.dir},
+		Env: []string{"HOME=" + b.layout.dir},
 	}
 	switch component {
 	case etcdName:
@@ -103,22 +103,22 @@ func (b blueprint) etcd() []string {
 	client, peer := b.url(portEtcd), b.url(portEtcdPeer)
 	return []string{
 		"--name=" + b.name,
-		"--data-dir=" + b.lay.etcdData(),
+		"--data-dir=" + b.layout.etcdData(),
 		"--listen-client-urls=" + client,
 		"--advertise-client-urls=" + client,
 		"--client-cert-auth=true",
-		"--trusted-ca-file=" + b.lay.cert(certEtcdCA),
-		"--cert-file=" + b.lay.cert(certEtcd),
-		"--key-file=" + b.lay.key(certEtcd),
+		"--trusted-ca-file=" + b.layout.cert(certEtcdCA),
+		"--cert-file=" + b.layout.cert(certEtcd),
+		"--key-file=" + b.layout.key(certEtcd),
 		// etcd requires a peer listener even with a single member.
 		"--listen-peer-urls=" + peer,
 		"--initial-advertise-peer-urls=" + peer,
 		"--initial-cluster=" + b.name + "=" + peer,
 		"--initial-cluster-token=" + b.name,
 		"--peer-client-cert-auth=true",
-		"--peer-trusted-ca-file=" + b.lay.cert(certEtcdCA),
-		"--peer-cert-file=" + b.lay.cert(certEtcdPeer),
-		"--peer-key-file=" + b.lay.key(certEtcdPeer),
+		"--peer-trusted-ca-file=" + b.layout.cert(certEtcdCA),
+		"--peer-cert-file=" + b.layout.cert(certEtcdPeer),
+		"--peer-key-file=" + b.layout.key(certEtcdPeer),
 		// The data is temporary, so it need not survive a power failure.
 		"--unsafe-no-fsync=true",
 		// A single member elects itself after one tick.
@@ -141,14 +141,14 @@ rules:
 `
 
 func (b blueprint) apiServer() []string {
-	args := b.apiServerAlone()
+	args := b.apiServerBaseArgs()
 	if b.audit {
-		args = append(args, "--audit-policy-file="+b.lay.config("audit.yaml"), "--audit-log-path="+b.lay.log("audit"))
+		args = append(args, "--audit-policy-file="+b.layout.config("audit.yaml"), "--audit-log-path="+b.layout.log("audit"))
 	}
 	return args
 }
 
-func (b blueprint) apiServerAlone() []string {
+func (b blueprint) apiServerBaseArgs() []string {
 	return []string{
 		"--bind-address=" + loopback,
 		"--secure-port=" + strconv.Itoa(b.ports[portAPIServer]),
@@ -157,37 +157,37 @@ func (b blueprint) apiServerAlone() []string {
 		// could use it.
 		"--advertise-address=" + loopback,
 		"--endpoint-reconciler-type=none",
-		"--tls-cert-file=" + b.lay.cert(certAPIServer),
-		"--tls-private-key-file=" + b.lay.key(certAPIServer),
-		"--client-ca-file=" + b.lay.cert(certCA),
+		"--tls-cert-file=" + b.layout.cert(certAPIServer),
+		"--tls-private-key-file=" + b.layout.key(certAPIServer),
+		"--client-ca-file=" + b.layout.cert(certCA),
 		"--anonymous-auth=false",
 		"--etcd-servers=" + b.url(portEtcd),
-		"--etcd-cafile=" + b.lay.cert(certEtcdCA),
-		"--etcd-certfile=" + b.lay.cert(certEtcdClient),
-		"--etcd-keyfile=" + b.lay.key(certEtcdClient),
+		"--etcd-cafile=" + b.layout.cert(certEtcdCA),
+		"--etcd-certfile=" + b.layout.cert(certEtcdClient),
+		"--etcd-keyfile=" + b.layout.key(certEtcdClient),
 		// Same as kubeadm. All default admission plugins stay enabled.
 		"--authorization-mode=Node,RBAC",
 		"--enable-admission-plugins=NodeRestriction",
 		"--allow-privileged=true",
 		"--service-cluster-ip-range=" + serviceCIDR,
 		"--service-account-issuer=https://kubernetes.default.svc." + serviceDomain,
-		"--service-account-key-file=" + b.lay.cert(certSigning),
-		"--service-account-signing-key-file=" + b.lay.key(certSigning),
+		"--service-account-key-file=" + b.layout.cert(certSigning),
+		"--service-account-signing-key-file=" + b.layout.key(certSigning),
 		"--profiling=false",
 	}
 }
 
 func (b blueprint) controllerManager() []string {
-	conf := b.lay.componentConf(controllerManagerName)
-	return append(b.serving(portControllerManager, conf),
+	conf := b.layout.componentConf(controllerManagerName)
+	return append(b.servingArgs(portControllerManager, conf),
 		"--kubeconfig="+conf,
 		"--leader-elect=false",
 		// Same as kubeadm: each controller uses its own service account.
 		"--use-service-account-credentials=true",
-		"--service-account-private-key-file="+b.lay.key(certSigning),
-		"--root-ca-file="+b.lay.cert(certCA),
-		"--cluster-signing-cert-file="+b.lay.cert(certCA),
-		"--cluster-signing-key-file="+b.lay.key(certCA),
+		"--service-account-private-key-file="+b.layout.key(certSigning),
+		"--root-ca-file="+b.layout.cert(certCA),
+		"--cluster-signing-cert-file="+b.layout.cert(certCA),
+		"--cluster-signing-key-file="+b.layout.key(certCA),
 		fmt.Sprintf("--kube-api-qps=%d", componentQPS),
 		fmt.Sprintf("--kube-api-burst=%d", 2*componentQPS),
 		// Simulated nodes never fail. On a slow machine, replacing the API server can take a
@@ -210,19 +210,19 @@ const (
 const componentQPS = 5000
 
 func (b blueprint) scheduler() []string {
-	conf := b.lay.componentConf(schedulerName)
-	return append(b.serving(portScheduler, conf), "--config="+b.lay.config("scheduler.yaml"))
+	conf := b.layout.componentConf(schedulerName)
+	return append(b.servingArgs(portScheduler, conf), "--config="+b.layout.config("scheduler.yaml"))
 }
 
 // servingArgs returns the flags for a health and metrics port on loopback. Clients authenticate
 // with a cluster certificate, and authorization is delegated to the API server.
-func (b blueprint) serving(port, conf string) []string {
+func (b blueprint) servingArgs(port, conf string) []string {
 	return []string{
 		"--bind-address=" + loopback,
 		"--secure-port=" + strconv.Itoa(b.ports[port]),
-		"--tls-cert-file=" + b.lay.cert(certServing),
-		"--tls-private-key-file=" + b.lay.key(certServing),
-		"--client-ca-file=" + b.lay.cert(certCA),
+		"--tls-cert-file=" + b.layout.cert(certServing),
+		"--tls-private-key-file=" + b.layout.key(certServing),
+		"--client-ca-file=" + b.layout.cert(certCA),
 		"--authentication-kubeconfig=" + conf,
 		"--authentication-skip-lookup=true",
 		"--authorization-kubeconfig=" + conf,
@@ -241,13 +241,13 @@ clientConnection:
 leaderElection:
   leaderElect: false
 enableProfiling: false
-`, filepath.ToSlash(b.lay.componentConf(schedulerName)), componentQPS, 2*componentQPS)
+`, filepath.ToSlash(b.layout.componentConf(schedulerName)), componentQPS, 2*componentQPS)
 }
 
 func (b blueprint) kwok() []string {
 	return []string{
-		"--kubeconfig=" + b.lay.componentConf(kwokName),
-		"--config=" + b.lay.config("kwok.yaml"),
+		"--kubeconfig=" + b.layout.componentConf(kwokName),
+		"--config=" + b.layout.config("kwok.yaml"),
 		"--cidr=" + podCIDR,
 	}
 }

@@ -36,7 +36,7 @@ const (
 // etcd has its own CA. Otherwise any client with an API server certificate could read and write
 // etcd directly.
 type credentials struct {
-	ca, etcdCA *authority
+	ca, etcdCA *certAuthority
 	pairs      map[string]keyPair
 	admin      keyPair
 	clients    map[string]keyPair // by component

@@ -67,7 +67,7 @@ func TestComponentThatDiesIsNamedAndNothingIsLeft(t *testing.T) {
 
 // The error quotes the crash message that precedes the goroutine dump, and the log is kept after
 // the cluster is removed.
-func TestWhatACrashSaidOutlivesTheCluster(t *testing.T) {
+func TestCrashLogIsKept(t *testing.T) {
 	root, logs := t.TempDir(), filepath.Join(t.TempDir(), "logs")
 	crash := "echo 'runtime: failed to create new OS thread'; i=0; while [ $i -lt 200 ]; do echo \"goroutine $i\"; i=$((i+1)); done; exit 2"
 	_, err := Up(context.Background(), Config{Options: cluster.Options{Logs: logs}, Root: root, Binaries: fakeBinaries(t, crash)})
@@ -98,7 +98,7 @@ func TestCancelledUpLeavesNothing(t *testing.T) {
 	assertEmpty(t, root)
 }
 
-func TestNameIsTakenOnce(t *testing.T) {
+func TestDuplicateNameIsRejected(t *testing.T) {
 	root := t.TempDir()
 	cfg, err := Config{Root: root, Binaries: fakeBinaries(t, "exec sleep 600"), Options: cluster.Options{Name: "one"}}.complete()
 	if err != nil {
@@ -145,7 +145,7 @@ func TestConfigIsChecked(t *testing.T) {
 	}
 }
 
-func TestFullDiskIsSaidInWords(t *testing.T) {
+func TestFullDiskError(t *testing.T) {
 	err := checkSpace("/data", func(string) (uint64, error) { return 3 << 20, nil })
 	if err == nil || !strings.Contains(err.Error(), "only 3 MiB are free on the disk of /data") {
 		t.Error(err)
@@ -153,7 +153,7 @@ func TestFullDiskIsSaidInWords(t *testing.T) {
 	if err := checkSpace("/data", func(string) (uint64, error) { return minFree, nil }); err != nil {
 		t.Error(err)
 	}
-	err = explain(&os.PathError{Op: "write", Path: "x", Err: syscall.ENOSPC})
+	err = explainDiskError(&os.PathError{Op: "write", Path: "x", Err: syscall.ENOSPC})
 	if !strings.Contains(err.Error(), "is full") || !errors.Is(err, syscall.ENOSPC) {
 		t.Error(err)
 	}
@@ -163,7 +163,7 @@ func TestFullDiskIsSaidInWords(t *testing.T) {
 // create.
 func TestCleanChecksIdentity(t *testing.T) {
 	root := t.TempDir()
-	stranger := startOther(t, "ports")
+	stranger := startHelper(t, "ports")
 	stranger.line(t)
 	self, err := process.Self()
 	if err != nil {
@@ -253,7 +253,7 @@ func TestCleanWithoutRoot(t *testing.T) {
 
 // Every address in every command line is loopback.
 func TestCommandLinesNameLoopbackOnly(t *testing.T) {
-	b := blueprint{name: "x", lay: layout{"/d"}, ports: map[string]int{}, bins: Binaries{}.byComponent()}
+	b := blueprint{name: "x", layout: layout{"/d"}, ports: map[string]int{}, bins: Binaries{}.byComponent()}
 	for i, name := range portNames() {
 		b.ports[name] = firstPort + i
 	}

@@ -33,7 +33,7 @@ const envBinaries = "RECKON_TEST_BINARIES"
 // testConfig skips the test if the binaries are missing, because building them takes minutes.
 func testConfig(t *testing.T) Config {
 	t.Helper()
-	return Config{Root: t.TempDir(), Binaries: BinariesIn(tier.Binaries(t))}
+	return Config{Root: t.TempDir(), Binaries: BinariesIn(tier.BinariesDir(t))}
 }
 
 // mustUp creates a cluster, logs its startup time and removes it when the test ends.
@@ -71,7 +71,7 @@ func clientOf(t *testing.T, c *Cluster) *kubernetes.Clientset {
 // TestCluster shares one cluster among all subtests that leave it usable.
 func TestCluster(t *testing.T) {
 	c := mustUp(t, testConfig(t))
-	t.Run("Facts", func(t *testing.T) { checkFacts(t, c) })
+	t.Run("Facts", func(t *testing.T) { checkMetadata(t, c) })
 	t.Run("FilesArePrivate", func(t *testing.T) { checkFiles(t, c) })
 	t.Run("ListensOnLoopbackOnly", func(t *testing.T) { checkListeners(t, c) })
 	t.Run("EtcdWantsItsCertificates", func(t *testing.T) { checkEtcd(t, c) })
@@ -85,18 +85,18 @@ func TestCluster(t *testing.T) {
 	t.Run("ListensOnLoopbackOnlyAfterRestart", func(t *testing.T) { checkListeners(t, c) })
 }
 
-func checkFacts(t *testing.T, c *Cluster) {
-	for _, key := range c.Facts().Sorted() {
-		t.Logf("%s = %s", key, c.Facts()[key])
+func checkMetadata(t *testing.T, c *Cluster) {
+	for _, key := range c.Metadata().SortedKeys() {
+		t.Logf("%s = %s", key, c.Metadata()[key])
 	}
 	for _, component := range componentNames() {
-		if !strings.HasPrefix(c.Facts()["digest/"+component], "sha256:") {
+		if !strings.HasPrefix(c.Metadata()["digest/"+component], "sha256:") {
 			t.Errorf("no digest of %s", component)
 		}
 	}
 	for _, component := range []string{etcdName, apiServerName, controllerManagerName, schedulerName} {
-		if !strings.HasPrefix(c.Facts()["version/"+component], "v") {
-			t.Errorf("version of %s: %q", component, c.Facts()["version/"+component])
+		if !strings.HasPrefix(c.Metadata()["version/"+component], "v") {
+			t.Errorf("version of %s: %q", component, c.Metadata()["version/"+component])
 		}
 	}
 }
@@ -159,7 +159,7 @@ func checkListeners(t *testing.T, c *Cluster) {
 }
 
 func checkEtcd(t *testing.T, c *Cluster) {
-	get := func(port string, ca *authority, pair *keyPair) error {
+	get := func(port string, ca *certAuthority, pair *keyPair) error {
 		config := &rest.Config{TLSClientConfig: rest.TLSClientConfig{CAData: ca.pem}}
 		if pair != nil {
 			config.CertData, config.KeyData = pair.cert, pair.key
@@ -359,13 +359,13 @@ func checkCutOff(t *testing.T, c *Cluster) {
 	d.Spec.Template.Spec.TerminationGracePeriodSeconds = new(int64)
 	mustDeploy(t, client, d)
 	await.Until(t, "all available", func() bool { return available(t, client, "cut") == pods })
-	patience := 5 * time.Millisecond
+	timeout := 5 * time.Millisecond
 	for _, pod := range podsOf(t, client, "cut") {
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		ctx, cancel := context.WithTimeout(t.Context(), timeout)
 		if err := client.CoreV1().Pods("default").Delete(ctx, pod.Name, metav1.DeleteOptions{}); err != nil {
-			patience += patience / 4 // keep the timeout close to the duration of a deletion
+			timeout += timeout / 4 // keep the timeout close to the duration of a deletion
 		} else {
-			patience /= 2
+			timeout /= 2
 		}
 		cancel()
 	}
@@ -375,7 +375,7 @@ func checkCutOff(t *testing.T, c *Cluster) {
 }
 
 func checkRestart(t *testing.T, c *Cluster) {
-	tier.Long.Need(t)
+	tier.Long.SkipUnlessEnabled(t)
 	client := clientOf(t, c)
 	before := c.Processes()[apiServerName].PID()
 	lap := stopwatch(t)
@@ -410,7 +410,7 @@ func checkRestart(t *testing.T, c *Cluster) {
 }
 
 func checkManagerRestart(t *testing.T, c *Cluster) {
-	tier.Long.Need(t)
+	tier.Long.SkipUnlessEnabled(t)
 	client := clientOf(t, c)
 	before, server := c.Processes()[controllerManagerName].PID(), c.plan.url(portControllerManager)
 	lap := stopwatch(t)
@@ -476,8 +476,8 @@ func stopwatch(t *testing.T) func(what string) {
 	}
 }
 
-func TestEndOfAComponentIsNoticed(t *testing.T) {
-	tier.Long.Need(t)
+func TestComponentExitFailsCluster(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
 	for _, c := range []struct {
 		name, component string
 		before          func(*Cluster) error
@@ -507,8 +507,8 @@ func TestEndOfAComponentIsNoticed(t *testing.T) {
 	}
 }
 
-func TestTwoAtOnce(t *testing.T) {
-	tier.Wide.Need(t)
+func TestConcurrentClusters(t *testing.T) {
+	tier.Wide.SkipUnlessEnabled(t)
 	configs := []Config{testConfig(t), testConfig(t)}
 	var wg sync.WaitGroup
 	for _, cfg := range configs {
@@ -527,9 +527,9 @@ func TestTwoAtOnce(t *testing.T) {
 }
 
 func TestKilledOwnerLeavesNoProcess(t *testing.T) {
-	tier.Long.Need(t)
+	tier.Long.SkipUnlessEnabled(t)
 	cfg := testConfig(t)
-	o := startOther(t, "up", "RECKON_TEST_ROOT="+cfg.Root)
+	o := startHelper(t, "up", "RECKON_TEST_ROOT="+cfg.Root)
 	o.line(t) // skip the "begin" line
 	if line := o.line(t); !strings.HasPrefix(line, "up ") {
 		t.Fatal(line)
@@ -550,9 +550,9 @@ func TestKilledOwnerLeavesNoProcess(t *testing.T) {
 }
 
 func TestDetached(t *testing.T) {
-	tier.Long.Need(t)
+	tier.Long.SkipUnlessEnabled(t)
 	cfg := testConfig(t)
-	o := startOther(t, "up", "RECKON_TEST_ROOT="+cfg.Root, "RECKON_TEST_DETACHED=1", "RECKON_TEST_NAME=stays")
+	o := startHelper(t, "up", "RECKON_TEST_ROOT="+cfg.Root, "RECKON_TEST_DETACHED=1", "RECKON_TEST_NAME=stays")
 	t.Cleanup(func() { _ = Down(context.Background(), cfg.Root, "stays") })
 	o.line(t) // skip the "begin" line
 	if line := o.line(t); line != "up stays" {
@@ -588,9 +588,9 @@ func TestDetached(t *testing.T) {
 
 // A detached cluster has no parent death signal. If its creator dies during startup, Clean finds
 // its processes by the marks in their environment.
-func TestKilledMakerOfADetachedCluster(t *testing.T) {
+func TestCleanAfterDetachedCreatorIsKilled(t *testing.T) {
 	cfg := testConfig(t)
-	o := startOther(t, "up", "RECKON_TEST_ROOT="+cfg.Root, "RECKON_TEST_DETACHED=1", "RECKON_TEST_NAME=half")
+	o := startHelper(t, "up", "RECKON_TEST_ROOT="+cfg.Root, "RECKON_TEST_DETACHED=1", "RECKON_TEST_NAME=half")
 	await.Until(t, "a first process", func() bool {
 		s, err := readState(clusterDir(cfg.Root, "half"))
 		return err == nil && s.running() > 0

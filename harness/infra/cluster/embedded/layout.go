@@ -41,7 +41,7 @@ const scratchPrefix = ".reckon-"
 func (l layout) makeDirs() error {
 	for _, dir := range []string{"pki", "config", "etcd", "logs"} {
 		if err := os.Mkdir(filepath.Join(l.dir, dir), 0o700); err != nil {
-			return explain(err)
+			return explainDiskError(err)
 		}
 	}
 	return nil
@@ -50,7 +50,7 @@ func (l layout) makeDirs() error {
 // writeFile writes a file with mode 0600.
 func writeFile(path string, data []byte) error {
 	if err := os.WriteFile(path, data, 0o600); err != nil {
-		return explain(err)
+		return explainDiskError(err)
 	}
 	return nil
 }
@@ -62,13 +62,13 @@ func replaceFile(path string, data []byte) error {
 		return err
 	}
 	if err := os.Rename(next, path); err != nil {
-		return explain(err)
+		return explainDiskError(err)
 	}
 	return nil
 }
 
 // explainDiskError adds a readable explanation to ENOSPC and EDQUOT.
-func explain(err error) error {
+func explainDiskError(err error) error {
 	switch {
 	case errors.Is(err, syscall.ENOSPC):
 		return fmt.Errorf("the disk that holds the cluster is full: %w", err)

@@ -22,14 +22,14 @@ func TestMain(m *testing.M) {
 	case "":
 		os.Exit(m.Run())
 	case "ports":
-		playPorts()
+		runPortsHelper()
 	case "up":
-		playUp()
+		runUpHelper()
 	}
 }
 
 // runPortsHelper reserves ports, prints them and holds them until stdin closes.
-func playPorts() {
+func runPortsHelper() {
 	rs, err := reservePorts(len(portNames()))
 	if err != nil {
 		fmt.Println("error", err)
@@ -44,7 +44,7 @@ func playPorts() {
 
 // runUpHelper creates a cluster and prints its name. It then waits to be killed, or exits if the
 // cluster is detached.
-func playUp() {
+func runUpHelper() {
 	detached := os.Getenv("RECKON_TEST_DETACHED") != ""
 	fmt.Println("begin")
 	c, err := Up(context.Background(), Config{
@@ -63,12 +63,12 @@ func playUp() {
 }
 
 // helperProcess is a second instance of the test binary.
-type other struct {
+type helperProcess struct {
 	cmd *exec.Cmd
 	out *bufio.Reader
 }
 
-func startOther(t *testing.T, role string, env ...string) *other {
+func startHelper(t *testing.T, role string, env ...string) *helperProcess {
 	t.Helper()
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(append(os.Environ(), envRole+"="+role), env...)
@@ -83,18 +83,18 @@ func startOther(t *testing.T, role string, env ...string) *other {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	o := &other{cmd: cmd, out: bufio.NewReader(out)}
+	o := &helperProcess{cmd: cmd, out: bufio.NewReader(out)}
 	t.Cleanup(o.kill)
 	return o
 }
 
 // kill sends SIGKILL and waits for the process to exit.
-func (o *other) kill() {
+func (o *helperProcess) kill() {
 	_ = o.cmd.Process.Kill()
 	_ = o.cmd.Wait()
 }
 
-func (o *other) line(t *testing.T) string {
+func (o *helperProcess) line(t *testing.T) string {
 	t.Helper()
 	line, err := o.out.ReadString('\n')
 	if err != nil {

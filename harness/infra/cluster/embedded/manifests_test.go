@@ -73,8 +73,8 @@ func TestNodes(t *testing.T) {
 	}
 }
 
-func TestKwokRights(t *testing.T) {
-	role, binding, err := kwokRights()
+func TestKwokRBAC(t *testing.T) {
+	role, binding, err := kwokRBAC()
 	if err != nil {
 		t.Fatal(err)
 	}

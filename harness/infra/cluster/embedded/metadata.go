@@ -21,8 +21,8 @@ import (
 )
 
 // collectMetadata gathers the cluster's settings and each component's version and digest.
-func (c *Cluster) collectFacts(ctx context.Context) error {
-	facts := cluster.Facts{
+func (c *Cluster) collectMetadata(ctx context.Context) error {
+	facts := cluster.Metadata{
 		"provider":         providerName,
 		"fidelity":         fidelity,
 		"cluster":          c.cfg.Name,
@@ -96,13 +96,13 @@ func (c *Cluster) etcdVersion(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("etcd's version: %w", err)
 	}
 	defer response.Body.Close()
-	var answer struct {
+	var result struct {
 		Server string `json:"etcdserver"`
 	}
-	if err := json.NewDecoder(response.Body).Decode(&answer); err != nil {
+	if err := json.NewDecoder(response.Body).Decode(&result); err != nil {
 		return "", fmt.Errorf("etcd's version: %w", err)
 	}
-	return "v" + answer.Server, nil
+	return "v" + result.Server, nil
 }
 
 // digests returns the digest of each binary, computing those that the configuration omits.
@@ -147,7 +147,7 @@ func digest(path string) (string, error) {
 }
 
 // withPrefix returns the entries whose keys start with prefix, with the prefix removed.
-func withPrefix(facts cluster.Facts, prefix string) map[string]string {
+func withPrefix(facts cluster.Metadata, prefix string) map[string]string {
 	out := map[string]string{}
 	for key, value := range facts {
 		if rest, ok := strings.CutPrefix(key, prefix); ok {

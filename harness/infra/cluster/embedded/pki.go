@@ -16,7 +16,7 @@ import (
 
 // certAuthority issues certificates. It uses P-256, which generates all of a cluster's keys in
 // milliseconds; RSA would take a second.
-type authority struct {
+type certAuthority struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
 	pem  []byte
@@ -28,12 +28,12 @@ type keyPair struct{ cert, key []byte }
 
 const (
 	// certLifetime outlasts any temporary cluster but limits the use of a leaked key.
-	certLife = 365 * 24 * time.Hour
+	certLifetime = 365 * 24 * time.Hour
 	// certSkew backdates certificates to tolerate small clock adjustments.
 	certSkew = 5 * time.Minute
 )
 
-func newAuthority(name string, now time.Time) (*authority, error) {
+func newAuthority(name string, now time.Time) (*certAuthority, error) {
 	key, err := newKey()
 	if err != nil {
 		return nil, err
@@ -45,7 +45,7 @@ func newAuthority(name string, now time.Time) (*authority, error) {
 		MaxPathLenZero:        true,
 		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign | x509.KeyUsageDigitalSignature,
 	}
-	a := &authority{key: key, now: now}
+	a := &certAuthority{key: key, now: now}
 	der, err := a.sign(template, template, key.Public())
 	if err != nil {
 		return nil, err
@@ -57,19 +57,19 @@ func newAuthority(name string, now time.Time) (*authority, error) {
 	return a, nil
 }
 
-func (a *authority) sign(template, parent *x509.Certificate, public crypto.PublicKey) ([]byte, error) {
+func (a *certAuthority) sign(template, parent *x509.Certificate, public crypto.PublicKey) ([]byte, error) {
 	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
 	if err != nil {
 		return nil, err
 	}
 	template.SerialNumber = serial
 	template.NotBefore = a.now.Add(-certSkew)
-	template.NotAfter = a.now.Add(certLife)
+	template.NotAfter = a.now.Add(certLifetime)
 	return x509.CreateCertificate(rand.Reader, template, parent, public, a.key)
 }
 
 // issue makes a key and a certificate for it.
-func (a *authority) issue(template *x509.Certificate) (keyPair, error) {
+func (a *certAuthority) issue(template *x509.Certificate) (keyPair, error) {
 	key, err := newKey()
 	if err != nil {
 		return keyPair{}, err
@@ -88,7 +88,7 @@ func (a *authority) issue(template *x509.Certificate) (keyPair, error) {
 
 // client issues a certificate for a user of the API, or of etcd. Kubernetes
 // reads the user from the common name and the groups from the organizations.
-func (a *authority) client(user string, groups ...string) (keyPair, error) {
+func (a *certAuthority) client(user string, groups ...string) (keyPair, error) {
 	return a.issue(&x509.Certificate{
 		Subject:     pkix.Name{CommonName: user, Organization: groups},
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
@@ -97,7 +97,7 @@ func (a *authority) client(user string, groups ...string) (keyPair, error) {
 
 // server issues a certificate for a listener on loopback. etcd's peer listener
 // needs both usages, because a peer uses one certificate for both directions.
-func (a *authority) server(name string, dns []string, ips []net.IP, also ...x509.ExtKeyUsage) (keyPair, error) {
+func (a *certAuthority) server(name string, dns []string, ips []net.IP, also ...x509.ExtKeyUsage) (keyPair, error) {
 	return a.issue(&x509.Certificate{
 		Subject:     pkix.Name{CommonName: name},
 		DNSNames:    append([]string{"localhost"}, dns...),

@@ -32,7 +32,7 @@ func parse(t *testing.T, pair keyPair) *x509.Certificate {
 	return cert
 }
 
-func verify(cert *x509.Certificate, ca *authority, host string, now time.Time, usage x509.ExtKeyUsage) error {
+func verify(cert *x509.Certificate, ca *certAuthority, host string, now time.Time, usage x509.ExtKeyUsage) error {
 	roots := x509.NewCertPool()
 	roots.AddCert(ca.cert)
 	_, err := cert.Verify(x509.VerifyOptions{Roots: roots, DNSName: host, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{usage}})
@@ -41,7 +41,7 @@ func verify(cert *x509.Certificate, ca *authority, host string, now time.Time, u
 
 func TestServerCertificates(t *testing.T) {
 	c, now := testCredentials(t)
-	for name, ca := range map[string]*authority{certAPIServer: c.ca, certServing: c.ca, certEtcd: c.etcdCA, certEtcdPeer: c.etcdCA} {
+	for name, ca := range map[string]*certAuthority{certAPIServer: c.ca, certServing: c.ca, certEtcd: c.etcdCA, certEtcdPeer: c.etcdCA} {
 		cert := parse(t, c.pairs[name])
 		for _, host := range []string{loopback, "localhost"} {
 			if err := verify(cert, ca, host, now, x509.ExtKeyUsageServerAuth); err != nil {
@@ -51,7 +51,7 @@ func TestServerCertificates(t *testing.T) {
 		if verify(cert, ca, "192.0.2.1", now, x509.ExtKeyUsageServerAuth) == nil {
 			t.Errorf("%s is good for any host", name)
 		}
-		if verify(cert, ca, loopback, now.Add(2*certLife), x509.ExtKeyUsageServerAuth) == nil {
+		if verify(cert, ca, loopback, now.Add(2*certLifetime), x509.ExtKeyUsageServerAuth) == nil {
 			t.Errorf("%s never expires", name)
 		}
 	}
@@ -86,7 +86,7 @@ func TestClientCertificates(t *testing.T) {
 }
 
 // An API administrator's certificate must not grant access to etcd.
-func TestAuthoritiesAreApart(t *testing.T) {
+func TestEtcdHasSeparateCA(t *testing.T) {
 	c, now := testCredentials(t)
 	if verify(parse(t, c.admin), c.etcdCA, "", now, x509.ExtKeyUsageClientAuth) == nil {
 		t.Error("etcd's authority accepts the administrator")

@@ -39,9 +39,9 @@ func TestPortsNeverClashBetweenGoroutines(t *testing.T) {
 
 func TestPortsNeverClashBetweenProcesses(t *testing.T) {
 	const makers = 12
-	var others []*other
+	var others []*helperProcess
 	for range makers {
-		others = append(others, startOther(t, "ports"))
+		others = append(others, startHelper(t, "ports"))
 	}
 	seen := map[string]bool{}
 	for _, o := range others {
@@ -58,7 +58,7 @@ func TestPortsNeverClashBetweenProcesses(t *testing.T) {
 }
 
 func TestReservationEndsWithItsHolder(t *testing.T) {
-	o := startOther(t, "ports")
+	o := startHelper(t, "ports")
 	port, err := strconv.Atoi(strings.Fields(o.line(t))[0])
 	if err != nil {
 		t.Fatal(err)
@@ -74,7 +74,7 @@ func TestReservationEndsWithItsHolder(t *testing.T) {
 	r.release()
 }
 
-func TestPortOfAStrangerIsNotReserved(t *testing.T) {
+func TestPortInUseIsNotReserved(t *testing.T) {
 	rs, err := reservePorts(1)
 	if err != nil {
 		t.Fatal(err)

@@ -21,7 +21,7 @@ func (p *Provider) Name() string { return providerName }
 func (p *Provider) Fidelity() string { return fidelity }
 
 // Capabilities returns the capabilities of embedded clusters.
-func (p *Provider) Offers() cluster.Capabilities { return cluster.Offered(providerName) }
+func (p *Provider) Capabilities() cluster.Capabilities { return cluster.CapabilitiesOf(providerName) }
 
 // Up creates a cluster and waits until it is ready.
 func (p *Provider) Up(ctx context.Context, opts cluster.Options) (cluster.Cluster, error) {
@@ -43,6 +43,6 @@ func (p *Provider) Down(ctx context.Context, name string) error {
 }
 
 // Clean removes what crashed runs left behind, or every cluster if all is true.
-func (p *Provider) Clean(ctx context.Context, all bool) ([]cluster.Removed, error) {
+func (p *Provider) Clean(ctx context.Context, all bool) ([]cluster.RemovedResource, error) {
 	return Clean(ctx, p.Config.Root, all)
 }

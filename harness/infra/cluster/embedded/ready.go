@@ -48,11 +48,11 @@ func newProbes(c *Cluster) (*probes, error) {
 func (p *probes) close() { p.http.CloseIdleConnections() }
 
 // poll calls condition until it returns true or an error, or until ctx ends.
-func (p *probes) poll(ctx context.Context, ask func(context.Context) (bool, error)) error {
+func (p *probes) poll(ctx context.Context, condition func(context.Context) (bool, error)) error {
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
 	for {
-		yes, err := ask(ctx)
+		yes, err := condition(ctx)
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}

@@ -89,7 +89,7 @@ func (c *Cluster) prepareSimulation(ctx context.Context) error {
 			return err
 		}
 	}
-	return c.probe.poll(ctx, c.kwokMayWork)
+	return c.probe.poll(ctx, c.kwokAuthorized)
 }
 
 func ignoreExists(err error) error {
@@ -108,7 +108,7 @@ func ignoreForbidden(err error) error {
 
 // grantKwok creates the role and the binding of manifests/kwok/rbac.yaml.
 func (c *Cluster) grantKwok(ctx context.Context) error {
-	role, binding, err := kwokRights()
+	role, binding, err := kwokRBAC()
 	if err != nil {
 		return err
 	}
@@ -120,7 +120,7 @@ func (c *Cluster) grantKwok(ctx context.Context) error {
 	return err
 }
 
-func kwokRights() (*rbacv1.ClusterRole, *rbacv1.ClusterRoleBinding, error) {
+func kwokRBAC() (*rbacv1.ClusterRole, *rbacv1.ClusterRoleBinding, error) {
 	data, err := manifests.Files.ReadFile("rbac.yaml")
 	if err != nil {
 		return nil, nil, err
@@ -140,14 +140,14 @@ func kwokRights() (*rbacv1.ClusterRole, *rbacv1.ClusterRoleBinding, error) {
 }
 
 // kwokAuthorized reports whether kwok's ClusterRoleBinding has taken effect.
-func (c *Cluster) kwokMayWork(ctx context.Context) (bool, error) {
+func (c *Cluster) kwokAuthorized(ctx context.Context) (bool, error) {
 	review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
 		User:               kwokUser,
 		ResourceAttributes: &authorizationv1.ResourceAttributes{Verb: "list", Resource: "nodes"},
 	}}
-	answer, err := c.probe.client.AuthorizationV1().SubjectAccessReviews().Create(ctx, review, metav1.CreateOptions{})
+	result, err := c.probe.client.AuthorizationV1().SubjectAccessReviews().Create(ctx, review, metav1.CreateOptions{})
 	if err != nil {
 		return false, err
 	}
-	return answer.Status.Allowed, nil
+	return result.Status.Allowed, nil
 }

@@ -34,7 +34,7 @@ func Up(ctx context.Context, cfg Config) (*Cluster, error) {
 // saveLogs copies the logs of a cluster that failed to start and points the error at the copy. Copy
 // errors are ignored, because a full disk may have caused the failure.
 func (c *Cluster) saveLogs(cause error) {
-	if c.cfg.Logs == "" || os.CopyFS(c.cfg.Logs, os.DirFS(c.lay.logs())) != nil {
+	if c.cfg.Logs == "" || os.CopyFS(c.cfg.Logs, os.DirFS(c.layout.logs())) != nil {
 		return
 	}
 	if exit, ok := errors.AsType[*process.ExitError](cause); ok {
@@ -49,12 +49,12 @@ func create(cfg Config) (_ *Cluster, err error) {
 		return nil, err
 	}
 	if err := os.MkdirAll(cfg.Root, 0o700); err != nil {
-		return nil, explain(err)
+		return nil, explainDiskError(err)
 	}
 	if err := checkSpace(cfg.Root, freeBytes); err != nil {
 		return nil, err
 	}
-	c := &Cluster{cfg: cfg, lay: layout{clusterDir(cfg.Root, cfg.Name)}, parts: map[string]*process.Process{}, done: make(chan struct{})}
+	c := &Cluster{cfg: cfg, layout: layout{clusterDir(cfg.Root, cfg.Name)}, processes: map[string]*process.Process{}, done: make(chan struct{})}
 	if err := c.reserve(); err != nil {
 		return nil, err
 	}
@@ -65,13 +65,13 @@ func create(cfg Config) (_ *Cluster, err error) {
 			}
 		}
 	}()
-	c.plan = blueprint{name: cfg.Name, lay: c.lay, ports: map[string]int{}, bins: cfg.Binaries.byComponent(), audit: cfg.Audit}
+	c.plan = blueprint{name: cfg.Name, layout: c.layout, ports: map[string]int{}, bins: cfg.Binaries.byComponent(), audit: cfg.Audit}
 	for name, r := range c.reservations {
 		c.plan.ports[name] = r.port
 	}
 	c.state = &state{
 		Name: cfg.Name, Phase: phaseCreating, Created: cfg.Clock.Now().UTC(), Owner: owner, Detached: cfg.Detached,
-		Nodes: cfg.Nodes, Server: c.plan.url(portAPIServer), Kubeconfig: c.lay.kubeconfig(), Ports: c.plan.ports, Labels: cfg.Labels,
+		Nodes: cfg.Nodes, Server: c.plan.url(portAPIServer), Kubeconfig: c.layout.kubeconfig(), Ports: c.plan.ports, Labels: cfg.Labels,
 	}
 	if c.creds, err = newCredentials(cfg.Name, cfg.Clock.Now()); err != nil {
 		return nil, err
@@ -101,7 +101,7 @@ func (c *Cluster) reserve() error {
 func (c *Cluster) install() (err error) {
 	dir, err := os.MkdirTemp(c.cfg.Root, scratchPattern(fmt.Sprintf("new-%d", os.Getpid())))
 	if err != nil {
-		return explain(err)
+		return explainDiskError(err)
 	}
 	defer func() {
 		if err != nil {
@@ -122,11 +122,11 @@ func (c *Cluster) install() (err error) {
 		return err
 	}
 	// Rename fails if the target is a non-empty directory, such as an existing cluster's.
-	if err := os.Rename(dir, c.lay.dir); err != nil {
+	if err := os.Rename(dir, c.layout.dir); err != nil {
 		if errors.Is(err, os.ErrExist) {
 			return fmt.Errorf("there is a cluster %s in %s already", c.cfg.Name, c.cfg.Root)
 		}
-		return explain(err)
+		return explainDiskError(err)
 	}
 	return nil
 }
@@ -150,7 +150,7 @@ const readyTimeout = 4 * time.Minute
 
 // boot starts the components and waits until they are ready.
 func (c *Cluster) boot(ctx context.Context) error {
-	ctx, stop := c.unlessFailed(ctx)
+	ctx, stop := c.cancelOnFailure(ctx)
 	defer stop()
 	ctx, cancel := context.WithTimeoutCause(ctx, readyTimeout, fmt.Errorf("not ready within %s", readyTimeout))
 	defer cancel()
@@ -159,19 +159,19 @@ func (c *Cluster) boot(ctx context.Context) error {
 		return err
 	}
 	c.cfg.Progress("starting etcd and kube-apiserver")
-	if err := c.bootStore(ctx); err != nil {
-		return c.reason(ctx, err)
+	if err := c.startEtcdAndAPIServer(ctx); err != nil {
+		return c.preferCause(ctx, err)
 	}
 	c.cfg.Progress("starting kube-controller-manager, kube-scheduler and kwok")
-	if err := c.bootRest(ctx); err != nil {
-		return c.reason(ctx, err)
+	if err := c.startRemaining(ctx); err != nil {
+		return c.preferCause(ctx, err)
 	}
 	return c.markReady(ctx)
 }
 
 // preferCause returns the context's cause if it has one, and otherwise err. "kube-apiserver ended
 // by itself" is more useful than "context canceled".
-func (c *Cluster) reason(ctx context.Context, err error) error {
+func (c *Cluster) preferCause(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); cause != nil {
 		return cause
 	}
@@ -180,7 +180,7 @@ func (c *Cluster) reason(ctx context.Context, err error) error {
 
 // startEtcdAndAPIServer starts both together, because etcd is up before the API server needs it. It
 // returns when the API server responds, which is well before it is ready.
-func (c *Cluster) bootStore(ctx context.Context) error {
+func (c *Cluster) startEtcdAndAPIServer(ctx context.Context) error {
 	for _, component := range []string{etcdName, apiServerName} {
 		if err := c.start(ctx, component); err != nil {
 			return err
@@ -193,11 +193,11 @@ func (c *Cluster) bootStore(ctx context.Context) error {
 // second before it creates the bootstrap roles and becomes ready (Kubernetes v1.37.2,
 // pkg/registry/rbac/rest/storage_rbac.go, wait.Poll). The administrator and kwok do not need those
 // roles, so they do not wait.
-func (c *Cluster) bootRest(ctx context.Context) error {
+func (c *Cluster) startRemaining(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return c.bootControllers(ctx, group) })
 	group.Go(func() error { return c.bootSimulation(ctx) })
-	group.Go(func() error { return c.collectFacts(ctx) })
+	group.Go(func() error { return c.collectMetadata(ctx) })
 	return group.Wait()
 }
 
@@ -234,10 +234,10 @@ func (c *Cluster) markReady(ctx context.Context) error {
 	c.mu.Lock()
 	c.state.Phase = phaseReady
 	c.state.Versions, c.state.Digests = withPrefix(c.facts, "version/"), withPrefix(c.facts, "digest/")
-	err := c.state.write(c.lay)
+	err := c.state.write(c.layout)
 	c.mu.Unlock()
 	if err != nil || !c.cfg.Detached {
 		return err
 	}
-	return c.release(ctx)
+	return c.detach(ctx)
 }

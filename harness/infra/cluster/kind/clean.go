@@ -15,7 +15,7 @@ import (
 )
 
 // markedNodes returns the nodes whose mark matches. Nodes without a mark are not Reckon's.
-func (e engine) marked(ctx context.Context, match func(mark string) bool) ([]container, error) {
+func (e engine) markedNodes(ctx context.Context, match func(mark string) bool) ([]container, error) {
 	all, err := e.nodes(ctx)
 	return slices.DeleteFunc(all, func(n container) bool { return n.Mark == "" || !match(n.Mark) }), err
 }
@@ -24,13 +24,13 @@ func (e engine) marked(ctx context.Context, match func(mark string) bool) ([]con
 // timeout) can kill an engine command after its fork but before it moves to its own group. The
 // engine may still be processing that request, so the retry waits first. A second failure is
 // returned.
-func twice(ctx context.Context, remove func(context.Context) ([]cluster.Removed, error)) ([]cluster.Removed, error) {
+func retryOnce(ctx context.Context, remove func(context.Context) ([]cluster.RemovedResource, error)) ([]cluster.RemovedResource, error) {
 	removed, first := remove(ctx)
 	if first == nil {
 		return removed, nil
 	}
 	select {
-	case <-time.After(settle):
+	case <-time.After(settleDelay):
 	case <-ctx.Done():
 		return removed, first
 	}
@@ -43,25 +43,25 @@ func twice(ctx context.Context, remove func(context.Context) ([]cluster.Removed,
 
 // settleDelay is how long a node may take to appear after the command that requested it was killed.
 // The engine completes requests that it has started.
-const settle = time.Second
+const settleDelay = time.Second
 
 // removeCluster removes the nodes with the cluster's mark, its directory, and the
 // network if that was the last cluster of the root.
-func removeCluster(ctx context.Context, e engine, root, name string, interrupted bool) ([]cluster.Removed, error) {
-	return twice(ctx, func(ctx context.Context) ([]cluster.Removed, error) {
+func removeCluster(ctx context.Context, e engine, root, name string, interrupted bool) ([]cluster.RemovedResource, error) {
+	return retryOnce(ctx, func(ctx context.Context) ([]cluster.RemovedResource, error) {
 		return removeClusterOnce(ctx, e, root, name, interrupted)
 	})
 }
 
-func removeClusterOnce(ctx context.Context, e engine, root, name string, interrupted bool) ([]cluster.Removed, error) {
+func removeClusterOnce(ctx context.Context, e engine, root, name string, interrupted bool) ([]cluster.RemovedResource, error) {
 	lay := layoutOf(root, name)
 	removed, err := removeMarked(ctx, e, root, func(mark string) bool { return mark == lay.mark() })
 	if err == nil && interrupted {
 		select {
-		case <-time.After(settle):
+		case <-time.After(settleDelay):
 		case <-ctx.Done():
 		}
-		var late []cluster.Removed
+		var late []cluster.RemovedResource
 		late, err = removeMarked(ctx, e, root, func(mark string) bool { return mark == lay.mark() })
 		removed = append(removed, late...)
 	}
@@ -72,17 +72,17 @@ func removeClusterOnce(ctx context.Context, e engine, root, name string, interru
 		if err := os.RemoveAll(lay.dir); err != nil {
 			return removed, err
 		}
-		removed = append(removed, cluster.Removed{Cluster: name, Kind: "directory", What: lay.dir})
+		removed = append(removed, cluster.RemovedResource{Cluster: name, Kind: "directory", What: lay.dir})
 	}
 	gone, err := removeNetwork(ctx, e, root)
 	return append(removed, gone...), err
 }
 
 // removeMarked removes matching nodes until none remain.
-func removeMarked(ctx context.Context, e engine, root string, match func(mark string) bool) ([]cluster.Removed, error) {
-	var removed []cluster.Removed
+func removeMarked(ctx context.Context, e engine, root string, match func(mark string) bool) ([]cluster.RemovedResource, error) {
+	var removed []cluster.RemovedResource
 	for {
-		nodes, err := e.marked(ctx, match)
+		nodes, err := e.markedNodes(ctx, match)
 		if err != nil || len(nodes) == 0 {
 			return removed, err
 		}
@@ -91,17 +91,17 @@ func removeMarked(ctx context.Context, e engine, root string, match func(mark st
 		}
 		for _, n := range nodes {
 			name, _ := markedName(root, n.Mark)
-			removed = append(removed, cluster.Removed{Cluster: name, Kind: "container", What: n.Name})
+			removed = append(removed, cluster.RemovedResource{Cluster: name, Kind: "container", What: n.Name})
 		}
 	}
 }
 
-func removeNetwork(ctx context.Context, e engine, root string) ([]cluster.Removed, error) {
+func removeNetwork(ctx context.Context, e engine, root string) ([]cluster.RemovedResource, error) {
 	dropped, err := e.dropNetwork(ctx, root)
 	if err != nil || !dropped {
 		return nil, err
 	}
-	return []cluster.Removed{{Kind: "network", What: networkName(root)}}, nil
+	return []cluster.RemovedResource{{Kind: "network", What: networkName(root)}}, nil
 }
 
 // List returns the clusters under root, oldest first.
@@ -157,7 +157,7 @@ func Down(ctx context.Context, root, name string) error {
 // Clean removes what crashed runs left behind: abandoned clusters, probe containers, logs and the
 // network. If all is true, it also removes running clusters and node images. It needs no container
 // engine if no cluster was ever created.
-func Clean(ctx context.Context, root string, all bool) ([]cluster.Removed, error) {
+func Clean(ctx context.Context, root string, all bool) ([]cluster.RemovedResource, error) {
 	if _, err := os.Stat(root); errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}
@@ -179,7 +179,7 @@ func Clean(ctx context.Context, root string, all bool) ([]cluster.Removed, error
 			errs = append(errs, awaitCommands(ctx, layoutOf(root, name)))
 		}
 	}
-	removed, err := twice(ctx, func(ctx context.Context) ([]cluster.Removed, error) {
+	removed, err := retryOnce(ctx, func(ctx context.Context) ([]cluster.RemovedResource, error) {
 		return removeMarked(ctx, e, root, func(mark string) bool {
 			name, ours := markedName(root, mark)
 			return ours && !keep[name]
@@ -192,12 +192,12 @@ func Clean(ctx context.Context, root string, all bool) ([]cluster.Removed, error
 			removed, errs = append(removed, gone...), append(errs, err)
 		}
 	}
-	steps := []func(context.Context, engine, string) ([]cluster.Removed, error){removeProbes, removeScratch, removeNetwork}
+	steps := []func(context.Context, engine, string) ([]cluster.RemovedResource, error){removeProbes, removeScratch, removeNetwork}
 	if all {
 		steps = append(steps, removeImages)
 	}
 	for _, step := range steps {
-		gone, err := twice(ctx, func(ctx context.Context) ([]cluster.Removed, error) { return step(ctx, e, root) })
+		gone, err := retryOnce(ctx, func(ctx context.Context) ([]cluster.RemovedResource, error) { return step(ctx, e, root) })
 		removed, errs = append(removed, gone...), append(errs, err)
 	}
 	return removed, errors.Join(errs...)
@@ -206,16 +206,16 @@ func Clean(ctx context.Context, root string, all bool) ([]cluster.Removed, error
 // awaitCommands waits for engine commands that are still creating the cluster's nodes. They outlive
 // a killed parent, so a node can appear after the parent is gone.
 func awaitCommands(ctx context.Context, lay layout) error {
-	deadline := time.After(limit("run"))
+	deadline := time.After(commandTimeout("run"))
 	for {
 		running, err := process.Mentioning(lay.mark())
 		if len(running) == 0 || errors.Is(err, process.ErrUnsupported) {
 			return nil
 		}
 		select {
-		case <-time.After(look):
+		case <-time.After(enginePollInterval):
 		case <-deadline:
-			return fmt.Errorf("process %d has been making a node of a cluster that nobody wants for %s: does the container engine hang?", running[0].PID, limit("run"))
+			return fmt.Errorf("process %d has been making a node of a cluster that nobody wants for %s: does the container engine hang?", running[0].PID, commandTimeout("run"))
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
@@ -223,34 +223,34 @@ func awaitCommands(ctx context.Context, lay layout) error {
 }
 
 // removeProbes removes leftover preflight containers.
-func removeProbes(ctx context.Context, e engine, root string) ([]cluster.Removed, error) {
+func removeProbes(ctx context.Context, e engine, root string) ([]cluster.RemovedResource, error) {
 	out, err := e.run(ctx, "ps", "--all", "--quiet", "--filter", "label="+probeLabel+"="+root)
 	if err != nil || out == "" {
 		return nil, err
 	}
-	var removed []cluster.Removed
+	var removed []cluster.RemovedResource
 	for id := range strings.FieldsSeq(out) {
 		if err := e.remove(ctx, []container{{ID: id}}); err != nil {
 			return removed, err
 		}
-		removed = append(removed, cluster.Removed{Kind: "container", What: id})
+		removed = append(removed, cluster.RemovedResource{Kind: "container", What: id})
 	}
 	return removed, nil
 }
 
 // removeImages removes Reckon's node images from the engine, except those in use. They remain in
 // the build cache.
-func removeImages(ctx context.Context, e engine, _ string) ([]cluster.Removed, error) {
+func removeImages(ctx context.Context, e engine, _ string) ([]cluster.RemovedResource, error) {
 	out, err := e.run(ctx, "images", "--quiet", "--no-trunc", "--filter", "label="+ImageLabel)
 	if err != nil {
 		return nil, err
 	}
 	ids := strings.Fields(out)
 	slices.Sort(ids)
-	var removed []cluster.Removed
+	var removed []cluster.RemovedResource
 	for _, id := range slices.Compact(ids) {
 		if _, err := e.run(ctx, "rmi", id); err == nil {
-			removed = append(removed, cluster.Removed{Kind: "image", What: id})
+			removed = append(removed, cluster.RemovedResource{Kind: "image", What: id})
 		} else if ctx.Err() != nil {
 			return removed, err
 		}
@@ -263,7 +263,7 @@ func removeImages(ctx context.Context, e engine, _ string) ([]cluster.Removed, e
 const scratchAge = time.Minute
 
 // removeScratch removes abandoned temporary directories and the logs of failed clusters.
-func removeScratch(_ context.Context, _ engine, root string) ([]cluster.Removed, error) {
+func removeScratch(_ context.Context, _ engine, root string) ([]cluster.RemovedResource, error) {
 	dirs, err := filepath.Glob(filepath.Join(root, ".new-*"))
 	if err != nil {
 		return nil, err
@@ -272,7 +272,7 @@ func removeScratch(_ context.Context, _ engine, root string) ([]cluster.Removed,
 	if err != nil {
 		return nil, err
 	}
-	var removed []cluster.Removed
+	var removed []cluster.RemovedResource
 	for _, dir := range append(dirs, logs...) {
 		info, err := os.Stat(dir)
 		if err != nil || time.Since(info.ModTime()) < scratchAge && strings.Contains(dir, ".new-") {
@@ -281,7 +281,7 @@ func removeScratch(_ context.Context, _ engine, root string) ([]cluster.Removed,
 		if err := os.RemoveAll(dir); err != nil {
 			return removed, err
 		}
-		removed = append(removed, cluster.Removed{Kind: "directory", What: dir})
+		removed = append(removed, cluster.RemovedResource{Kind: "directory", What: dir})
 	}
 	return removed, nil
 }

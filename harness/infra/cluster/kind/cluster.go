@@ -25,14 +25,14 @@ var _ cluster.Cluster = (*Cluster)(nil)
 type Cluster struct {
 	cfg    Config
 	engine engine
-	image  resolved
+	image  resolvedImage
 	host   host
-	lay    layout
+	layout layout
 	state  *state
 	kind   *kindcluster.Provider
 	rest   *rest.Config
 	client clientset.Interface
-	facts  cluster.Facts
+	facts  cluster.Metadata
 
 	interrupted bool // kind failed or was canceled while creating nodes
 	stopWatch   context.CancelFunc
@@ -56,10 +56,10 @@ func (c *Cluster) Fidelity() string { return fidelity }
 func (c *Cluster) RESTConfig() *rest.Config { return rest.CopyConfig(c.rest) }
 
 // Kubeconfig returns the path of the administrator's kubeconfig (mode 0600).
-func (c *Cluster) Kubeconfig() string { return c.lay.kubeconfig() }
+func (c *Cluster) Kubeconfig() string { return c.layout.kubeconfig() }
 
 // Metadata returns the cluster's metadata, which is stored in every recording.
-func (c *Cluster) Facts() cluster.Facts { return maps.Clone(c.facts) }
+func (c *Cluster) Metadata() cluster.Metadata { return maps.Clone(c.facts) }
 
 // Done returns a channel that is closed when the cluster is down or a node exits unexpectedly.
 func (c *Cluster) Done() <-chan struct{} { return c.done }
@@ -106,7 +106,7 @@ func (c *Cluster) watch() error {
 
 // ownNodes returns the containers that carry this cluster's mark.
 func (c *Cluster) ownNodes(ctx context.Context) ([]container, error) {
-	return c.engine.marked(ctx, func(mark string) bool { return mark == c.lay.mark() })
+	return c.engine.markedNodes(ctx, func(mark string) bool { return mark == c.layout.mark() })
 }
 
 func (c *Cluster) removeNodes(ctx context.Context) error {
@@ -131,7 +131,7 @@ func (c *Cluster) Down(ctx context.Context) error {
 	}
 	c.fail(nil)
 	_, err := removeCluster(ctx, c.engine, c.cfg.Root, c.cfg.Name, c.interrupted)
-	return cluster.Left(fmt.Sprintf("kind cluster %s (its containers, network and %s)", c.cfg.Name, c.lay.dir), err)
+	return cluster.WrapCleanupError(fmt.Sprintf("kind cluster %s (its containers, network and %s)", c.cfg.Name, c.layout.dir), err)
 }
 
 // LoadImages imports OCI archives into every node's container runtime, so that pods need no
@@ -170,12 +170,12 @@ func (c *Cluster) CollectLogs(ctx context.Context, dir string) error {
 }
 
 // collectMetadata gathers the cluster's settings and component versions.
-func (c *Cluster) collectFacts(ctx context.Context) error {
+func (c *Cluster) collectMetadata(ctx context.Context) error {
 	version, err := c.client.Discovery().ServerVersion()
 	if err != nil {
 		return err
 	}
-	c.facts = cluster.Facts{
+	c.facts = cluster.Metadata{
 		"provider": providerName, "fidelity": fidelity, "cluster": c.cfg.Name, "nodes": strconv.Itoa(c.cfg.Nodes),
 		"podCIDR": podSubnet, "serviceCIDR": serviceSubnet, "cgroup": "v" + strconv.Itoa(c.host.cgroup),
 		"version/kube-apiserver": version.GitVersion, "version/kind": kindversion.Version(),

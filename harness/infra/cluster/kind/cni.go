@@ -18,7 +18,7 @@ import (
 )
 
 // pollInterval is how often a starting cluster is checked.
-const poll = 250 * time.Millisecond
+const pollInterval = 250 * time.Millisecond
 
 // setUpNetwork configures each node's pod CIDR and its routes to the other nodes. It does the job
 // of kind's CNI (images/kindnetd) once, because the set of nodes never changes.
@@ -42,9 +42,9 @@ func setUpNetwork(ctx context.Context, client clientset.Interface, all []nodes.N
 		}
 		script := networkScript(n.String(), known)
 		cmd := n.CommandContext(ctx, "sh", "-c", script).SetStdin(bytes.NewReader(conf))
-		var said bytes.Buffer
-		if err := cmd.SetStdout(&said).SetStderr(&said).Run(); err != nil {
-			return fmt.Errorf("network of node %s: %w: %s", n, err, lastLines(said.String()))
+		var output bytes.Buffer
+		if err := cmd.SetStdout(&output).SetStderr(&output).Run(); err != nil {
+			return fmt.Errorf("network of node %s: %w: %s", n, err, lastLines(output.String()))
 		}
 	}
 	return nil
@@ -53,7 +53,7 @@ func setUpNetwork(ctx context.Context, client clientset.Interface, all []nodes.N
 // podRanges waits until the controller manager has assigned a pod CIDR to n nodes.
 func podRanges(ctx context.Context, client clientset.Interface, n int) (map[string]corev1.Node, error) {
 	known := map[string]corev1.Node{}
-	err := wait.PollUntilContextCancel(ctx, poll, true, func(ctx context.Context) (bool, error) {
+	err := wait.PollUntilContextCancel(ctx, pollInterval, true, func(ctx context.Context) (bool, error) {
 		list, err := client.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
 		if err != nil {
 			return false, nil // the API server may be busy; retry until ctx ends
@@ -82,13 +82,13 @@ func internalIP(n corev1.Node) string {
 
 // mtuOf returns the MTU of a node's eth0, which carries pod-to-pod traffic.
 func mtuOf(ctx context.Context, n nodes.Node) (int, error) {
-	var said bytes.Buffer
-	if err := n.CommandContext(ctx, "cat", "/sys/class/net/eth0/mtu").SetStdout(&said).SetStderr(&said).Run(); err != nil {
-		return 0, fmt.Errorf("network of node %s: %w: %s", n, err, lastLines(said.String()))
+	var output bytes.Buffer
+	if err := n.CommandContext(ctx, "cat", "/sys/class/net/eth0/mtu").SetStdout(&output).SetStderr(&output).Run(); err != nil {
+		return 0, fmt.Errorf("network of node %s: %w: %s", n, err, lastLines(output.String()))
 	}
-	mtu, err := strconv.Atoi(strings.TrimSpace(said.String()))
+	mtu, err := strconv.Atoi(strings.TrimSpace(output.String()))
 	if err != nil {
-		return 0, fmt.Errorf("network of node %s: its MTU is %q", n, said.String())
+		return 0, fmt.Errorf("network of node %s: its MTU is %q", n, output.String())
 	}
 	return mtu, nil
 }

@@ -37,14 +37,14 @@ type Config struct {
 // NodeImage specifies how to obtain the node image.
 type NodeImage struct {
 	// Source is "auto" (or empty), "build", or an image reference that the engine has or can pull.
-	Want string
+	Source string
 	// Kubernetes is the version to use with "auto" and "build". Empty means Reckon's pinned
 	// version.
 	Kubernetes string
 	// Build builds the image or returns it from the cache.
 	Build func(ctx context.Context) (Archive, error)
 	// IsCached reports whether Build would find the image in the cache. Nil means false.
-	Built func(ctx context.Context) bool
+	IsCached func(ctx context.Context) bool
 }
 
 // Archive is an image file that the container engine can load.
@@ -66,7 +66,7 @@ func (c Config) complete() (Config, error) {
 	if err := cluster.CheckName(c.Name); err != nil {
 		return c, fmt.Errorf("kind cluster: %w", err)
 	}
-	if err := cluster.CheckNodeImage(c.NodeImage.Want); err != nil {
+	if err := cluster.CheckNodeImage(c.NodeImage.Source); err != nil {
 		return c, fmt.Errorf("kind cluster: %w", err)
 	}
 	switch {

@@ -33,40 +33,40 @@ func findEngine(ctx context.Context) (engine, error) {
 	if name := os.Getenv("KIND_EXPERIMENTAL_PROVIDER"); name != "" {
 		names = []string{name}
 	}
-	var said []string
+	var output []string
 	for _, name := range names {
 		e := engine{name}
 		if _, err := exec.LookPath(name); err != nil {
 			continue
 		}
-		err := e.answers(ctx)
+		err := e.ping(ctx)
 		if err == nil {
 			return e, nil
 		}
 		if ctx.Err() != nil {
 			break
 		}
-		said = append(said, err.Error())
+		output = append(output, err.Error())
 	}
 	if ctx.Err() != nil {
 		return engine{}, fmt.Errorf("looking for a container engine: %w", context.Cause(ctx))
 	}
-	if len(said) == 0 {
+	if len(output) == 0 {
 		return engine{}, fmt.Errorf("%w: none of %s is installed", ErrNoEngine, strings.Join(names, ", "))
 	}
-	return engine{}, fmt.Errorf("%w: %s", ErrNoEngine, strings.Join(said, "; "))
+	return engine{}, fmt.Errorf("%w: %s", ErrNoEngine, strings.Join(output, "; "))
 }
 
 // ping returns an error if the engine does not respond. Without a daemon, `docker info --format`
 // still exits with 0, but prints an empty ID and the reason on stderr (docker/cli v23.0 to v28.0.4,
 // cli/command/system/info.go, addServerInfo).
-func (e engine) answers(ctx context.Context) error {
-	id, said, err := e.output(ctx, limit("info"), "info", "--format", "{{.ID}}")
+func (e engine) ping(ctx context.Context) error {
+	id, output, err := e.output(ctx, commandTimeout("info"), "info", "--format", "{{.ID}}")
 	switch {
 	case err != nil && e.name == "podman": // podman info has different fields
 		_, err = e.run(ctx, "info")
-	case err == nil && id == "" && said != "":
-		err = fmt.Errorf("%s info: %s", e.name, lastLines(said))
+	case err == nil && id == "" && output != "":
+		err = fmt.Errorf("%s info: %s", e.name, lastLines(output))
 	}
 	return err
 }
@@ -85,12 +85,12 @@ func (e engine) provider(log *logger) *kindcluster.Provider {
 }
 
 // errTimeout means that an engine command timed out.
-var errNoAnswer = errors.New("no answer")
+var errTimeout = errors.New("no answer")
 
 // commandTimeout returns the timeout for an engine command. The timeouts only catch a hung engine
 // and are far longer than a busy machine needs. "wait" has none (0), because it returns only when a
 // node exits.
-func limit(command string) time.Duration {
+func commandTimeout(command string) time.Duration {
 	switch command {
 	case "wait":
 		return 0
@@ -108,19 +108,19 @@ func limit(command string) time.Duration {
 
 // run runs an engine command and returns its stdout. An error includes the end of its stderr.
 func (e engine) run(ctx context.Context, args ...string) (string, error) {
-	return e.within(ctx, limit(args[0]), args...)
+	return e.runWithTimeout(ctx, commandTimeout(args[0]), args...)
 }
 
-func (e engine) within(ctx context.Context, limit time.Duration, args ...string) (string, error) {
+func (e engine) runWithTimeout(ctx context.Context, limit time.Duration, args ...string) (string, error) {
 	out, _, err := e.output(ctx, limit, args...)
 	return out, err
 }
 
 // output runs an engine command and returns its stdout and stderr.
-func (e engine) output(ctx context.Context, limit time.Duration, args ...string) (out, said string, err error) {
+func (e engine) output(ctx context.Context, limit time.Duration, args ...string) (out, output string, err error) {
 	if limit > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s %s: %w within %s: does the container engine hang?", e.name, args[0], errNoAnswer, limit))
+		ctx, cancel = context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s %s: %w within %s: does the container engine hang?", e.name, args[0], errTimeout, limit))
 		defer cancel()
 	}
 	var stdout, stderr bytes.Buffer
@@ -159,7 +159,7 @@ func (e engine) cgroupVersion(ctx context.Context) (int, error) {
 		format = "{{.Host.CgroupsVersion}}"
 	}
 	out, err := e.run(ctx, "info", "--format", format)
-	if _, said := errors.AsType[*exec.ExitError](err); err != nil && !said {
+	if _, output := errors.AsType[*exec.ExitError](err); err != nil && !output {
 		return 0, err
 	}
 	if strings.HasSuffix(out, "1") {
@@ -180,7 +180,7 @@ func (e engine) version(ctx context.Context) string {
 // imageID returns the ID of an image, or "" if the engine does not have it.
 func (e engine) imageID(ctx context.Context, ref string) (string, error) {
 	out, err := e.run(ctx, "image", "inspect", "--format", "{{.Id}}", ref)
-	if _, said := errors.AsType[*exec.ExitError](err); err != nil && !said {
+	if _, output := errors.AsType[*exec.ExitError](err); err != nil && !output {
 		return "", err // the engine did not respond
 	}
 	return out, nil
@@ -225,7 +225,7 @@ func (e engine) nodes(ctx context.Context) ([]container, error) {
 // container before it fills its volumes and registers it afterwards (moby daemon/create.go,
 // setHostConfig and Register).
 func (e engine) node(ctx context.Context, id string) ([]container, error) {
-	deadline := time.After(limit("run"))
+	deadline := time.After(commandTimeout("run"))
 	for {
 		raw, err := e.run(ctx, "inspect", "--type", "container", id)
 		if err == nil {
@@ -243,9 +243,9 @@ func (e engine) node(ctx context.Context, id string) ([]container, error) {
 			return nil, err
 		}
 		select {
-		case <-time.After(look):
+		case <-time.After(enginePollInterval):
 		case <-deadline:
-			return nil, fmt.Errorf("%s has been making container %s for %s: does it hang?", e.name, id, limit("run"))
+			return nil, fmt.Errorf("%s has been making container %s for %s: does it hang?", e.name, id, commandTimeout("run"))
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
 		}
@@ -253,7 +253,7 @@ func (e engine) node(ctx context.Context, id string) ([]container, error) {
 }
 
 // enginePollInterval is how often engine state without events is checked.
-const look = 100 * time.Millisecond
+const enginePollInterval = 100 * time.Millisecond
 
 // isGone reports whether err means that the container does not exist.
 func isGone(err error) bool {

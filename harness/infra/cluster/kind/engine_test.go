@@ -53,7 +53,7 @@ func withPrograms(t *testing.T, scripts map[string]string) (calls func() string)
 	}
 }
 
-func TestAnEngineWithoutADaemonIsPassedBy(t *testing.T) {
+func TestEngineWithoutDaemonIsSkipped(t *testing.T) {
 	const (
 		up        = `echo 7XEP:ID`
 		cliOf26   = `echo "ERROR: Cannot connect to the Docker daemon at unix:///var/run/docker.sock. Is the docker daemon running?" >&2; echo` // exit code 0
@@ -89,7 +89,7 @@ func TestAnEngineWithoutADaemonIsPassedBy(t *testing.T) {
 }
 
 // finch uses nerdctl's syntax, but kind must invoke it as finch.
-func TestKindDrivesTheEngineThatWasNamed(t *testing.T) {
+func TestKindUsesSelectedEngine(t *testing.T) {
 	for _, name := range []string{"docker", "nerdctl", "podman", "finch"} {
 		t.Run(name, func(t *testing.T) {
 			calls := withPrograms(t, map[string]string{name: "true"})
@@ -100,7 +100,7 @@ func TestKindDrivesTheEngineThatWasNamed(t *testing.T) {
 	}
 }
 
-func TestANetworkHasTheMTUOfDockersDefaultOne(t *testing.T) {
+func TestNetworkUsesDefaultMTU(t *testing.T) {
 	for name, tt := range map[string]struct {
 		engine, bridge, want string
 	}{
@@ -122,7 +122,7 @@ func TestANetworkHasTheMTUOfDockersDefaultOne(t *testing.T) {
 	}
 }
 
-func TestANetworkThatAnotherClusterUsesStays(t *testing.T) {
+func TestNetworkInUseIsKept(t *testing.T) {
 	for name, tt := range map[string]struct {
 		says string
 		fine bool

@@ -34,7 +34,7 @@ const helloRef = "localhost/reckon/hello:v1"
 // minute.
 func realConfig(t *testing.T) (Config, engine) {
 	t.Helper()
-	tier.Kind(t)
+	tier.ReckonPathForKind(t)
 	e, err := findEngine(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -42,10 +42,10 @@ func realConfig(t *testing.T) (Config, engine) {
 	b := &toolchain.Builder{}
 	req := toolchain.Request{Component: "kind-node"}
 	root := filepath.Join(t.TempDir(), "clusters")
-	t.Cleanup(func() { nothingLeft(t, e, root) })
+	t.Cleanup(func() { assertNothingLeft(t, e, root) })
 	return Config{
 		Root: root, Progress: func(s string) { t.Log(time.Now().Format("05.000"), s) },
-		NodeImage: NodeImage{Want: "build", Build: func(ctx context.Context) (Archive, error) {
+		NodeImage: NodeImage{Source: "build", Build: func(ctx context.Context) (Archive, error) {
 			a, err := b.Build(ctx, req)
 			if err != nil {
 				return Archive{}, err
@@ -56,10 +56,10 @@ func realConfig(t *testing.T) (Config, engine) {
 }
 
 // assertNothingLeft fails the test if any container, network or directory of root remains.
-func nothingLeft(t *testing.T, e engine, root string) {
+func assertNothingLeft(t *testing.T, e engine, root string) {
 	t.Helper()
 	ctx := context.WithoutCancel(t.Context())
-	nodes, err := e.marked(ctx, func(mark string) bool { return strings.HasPrefix(mark, root) })
+	nodes, err := e.markedNodes(ctx, func(mark string) bool { return strings.HasPrefix(mark, root) })
 	if err != nil || len(nodes) > 0 {
 		t.Errorf("left: nodes %v, error %v", nodes, err)
 	}
@@ -88,7 +88,7 @@ func volumes(t *testing.T, e engine) string {
 
 // The workload runs on the worker and DNS on either node, so its readiness exercises routing
 // between nodes, kube-proxy and DNS.
-func TestAWorkloadOfAnImageOfOursRunsAndNothingIsLeft(t *testing.T) {
+func TestWorkloadRunsFromLoadedImage(t *testing.T) {
 	cfg, e := realConfig(t)
 	before := volumes(t, e)
 	cfg.Options = cluster.Options{Nodes: 2, Labels: map[string]string{"run": t.Name()}}
@@ -103,8 +103,8 @@ func TestAWorkloadOfAnImageOfOursRunsAndNothingIsLeft(t *testing.T) {
 		t.Errorf("kubeconfig: %v, %v", info, err)
 	}
 	for _, key := range []string{"version/kube-apiserver", "version/kubelet", "version/kind", "digest/node", "cgroup"} {
-		if c.Facts()[key] == "" {
-			t.Errorf("no fact %s in %v", key, c.Facts())
+		if c.Metadata()[key] == "" {
+			t.Errorf("no fact %s in %v", key, c.Metadata())
 		}
 	}
 	began = time.Now()
@@ -146,10 +146,10 @@ func helloImage(t *testing.T) string {
 		t.Fatalf("%v: %s", err, out)
 	}
 	tree := image.NewTree()
-	if err := tree.File("hello", 0o755, filepath.Join(dir, "hello")); err != nil {
+	if err := tree.AddFile("hello", 0o755, filepath.Join(dir, "hello")); err != nil {
 		t.Fatal(err)
 	}
-	layer, err := tree.Layer(filepath.Join(dir, "layer.tar"))
+	layer, err := tree.WriteLayer(filepath.Join(dir, "layer.tar"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -196,7 +196,7 @@ func deployHello(t *testing.T, client clientset.Interface) {
 		t.Fatal(err)
 	}
 	var last appsv1.DeploymentStatus
-	err = wait.PollUntilContextCancel(await.Context(t), poll, true, func(ctx context.Context) (bool, error) {
+	err = wait.PollUntilContextCancel(await.Context(t), pollInterval, true, func(ctx context.Context) (bool, error) {
 		d, err := client.AppsV1().Deployments("default").Get(ctx, "hello", metav1.GetOptions{})
 		if err == nil {
 			last = d.Status
@@ -230,7 +230,7 @@ func TestAnInterruptInAnyPhaseLeavesNothing(t *testing.T) {
 		"Connecting nodes": tier.Wide, "Waiting for nodes": tier.Wide,
 	} {
 		t.Run(phase, func(t *testing.T) {
-			in.Need(t)
+			in.SkipUnlessEnabled(t)
 			cfg, e := realConfig(t)
 			before := volumes(t, e)
 			why := errors.New("the user pressed ctrl-c")
@@ -259,7 +259,7 @@ func TestAnInterruptInAnyPhaseLeavesNothing(t *testing.T) {
 }
 
 func TestClustersSideBySide(t *testing.T) {
-	tier.Wide.Need(t)
+	tier.Wide.SkipUnlessEnabled(t)
 	cfg, e := realConfig(t)
 	clusters := make([]*Cluster, 2)
 	var wg sync.WaitGroup
@@ -291,8 +291,8 @@ func TestClustersSideBySide(t *testing.T) {
 	}
 }
 
-func TestAClusterThatDoesNotComeUpLeavesItsLogsOnly(t *testing.T) {
-	tier.Wide.Need(t)
+func TestFailedStartLeavesOnlyLogs(t *testing.T) {
+	tier.Wide.SkipUnlessEnabled(t)
 	cfg, e := realConfig(t)
 	cfg.Name = randomName()
 	progress := cfg.Progress
@@ -318,7 +318,7 @@ func TestAClusterThatDoesNotComeUpLeavesItsLogsOnly(t *testing.T) {
 	}
 }
 
-func TestANodeThatEndsIsTheEndOfTheCluster(t *testing.T) {
+func TestNodeExitFailsCluster(t *testing.T) {
 	cfg, e := realConfig(t)
 	c, err := Up(t.Context(), cfg)
 	if err != nil {

@@ -123,7 +123,7 @@ func (f *fakeEngine) left() []string {
 }
 
 // writeState creates a cluster's directory and state file.
-func stateOf(t *testing.T, root, name string, alive, detached bool, phase string) {
+func writeState(t *testing.T, root, name string, alive, detached bool, phase string) {
 	t.Helper()
 	s := &state{Name: name, Phase: phase, Detached: detached, Nodes: 1, Owner: process.Identity{PID: 1 << 30}}
 	if alive {
@@ -133,7 +133,7 @@ func stateOf(t *testing.T, root, name string, alive, detached bool, phase string
 		}
 		s.Owner = self
 	}
-	if err := s.claim(root); err != nil {
+	if err := s.createDir(root); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -141,7 +141,7 @@ func stateOf(t *testing.T, root, name string, alive, detached bool, phase string
 func TestOnlyMarkedNodesAreEverRemoved(t *testing.T) {
 	f := newFakeEngine(t)
 	root := t.TempDir()
-	stateOf(t, root, "mine", true, false, phaseReady)
+	writeState(t, root, "mine", true, false, phaseReady)
 	f.node("mine-control-plane", "mine", layoutOf(root, "mine").mark())
 	f.node("mine-stranger", "mine", "")                                    // same cluster name, not created by Reckon
 	f.node("mine-elsewhere", "mine", layoutOf(t.TempDir(), "mine").mark()) // another user's
@@ -160,7 +160,7 @@ func TestOnlyMarkedNodesAreEverRemoved(t *testing.T) {
 	}
 }
 
-func TestCleanRemovesWhatNobodyWillTakeDown(t *testing.T) {
+func TestCleanRemovesAbandonedClusters(t *testing.T) {
 	for _, all := range []bool{false, true} {
 		t.Run(fmt.Sprintf("all %t", all), func(t *testing.T) {
 			f := newFakeEngine(t)
@@ -170,7 +170,7 @@ func TestCleanRemovesWhatNobodyWillTakeDown(t *testing.T) {
 				alive, detached bool
 				phase           string
 			}{{"running", true, false, phaseReady}, {"played", false, true, phaseReady}, {"crashed", false, false, phaseReady}, {"half", false, true, phaseCreating}} {
-				stateOf(t, root, c.name, c.alive, c.detached, c.phase)
+				writeState(t, root, c.name, c.alive, c.detached, c.phase)
 				f.node(c.name+"-control-plane", c.name, layoutOf(root, c.name).mark())
 			}
 			f.node("lost-control-plane", "lost", layoutOf(root, "lost").mark()) // its directory is gone
@@ -195,10 +195,10 @@ func TestCleanRemovesWhatNobodyWillTakeDown(t *testing.T) {
 
 // A killed process leaves a running docker command and a node that docker lists but cannot inspect
 // yet.
-func TestCleanWaitsForANodeInTheMaking(t *testing.T) {
+func TestCleanWaitsForNodeBeingCreated(t *testing.T) {
 	f := newFakeEngine(t)
 	root := t.TempDir()
-	stateOf(t, root, "half", false, false, phaseCreating)
+	writeState(t, root, "half", false, false, phaseCreating)
 	mark := layoutOf(root, "half").mark()
 	f.write("node", inspected(t, "half-control-plane", "half", mark))
 	f.write("in-the-making", "1\n2\n")
@@ -212,7 +212,7 @@ func TestCleanWaitsForANodeInTheMaking(t *testing.T) {
 		t.Fatal(err)
 	}
 	ended := make(chan error)
-	time.AfterFunc(2*look, func() { stdin.Close(); ended <- making.Wait() })
+	time.AfterFunc(2*enginePollInterval, func() { stdin.Close(); ended <- making.Wait() })
 	removed, err := Clean(t.Context(), root, false)
 	if err != nil {
 		t.Error(err)
@@ -220,7 +220,7 @@ func TestCleanWaitsForANodeInTheMaking(t *testing.T) {
 	if err := <-ended; err != nil {
 		t.Fatal(err)
 	}
-	if len(f.left()) > 0 || !slices.ContainsFunc(removed, func(r cluster.Removed) bool { return r.What == "half-control-plane" }) {
+	if len(f.left()) > 0 || !slices.ContainsFunc(removed, func(r cluster.RemovedResource) bool { return r.What == "half-control-plane" }) {
 		t.Errorf("left %v, removed %v\ncalls\n%s", f.left(), removed, f.calls())
 	}
 }
@@ -236,7 +236,7 @@ func TestCleanWithoutAnEngineFailsOnlyIfThereIsSomethingToRemove(t *testing.T) {
 			t.Errorf("%v, %v", removed, err)
 		}
 	}
-	stateOf(t, root, "crashed", false, false, phaseReady)
+	writeState(t, root, "crashed", false, false, phaseReady)
 	if _, err := Clean(t.Context(), root, false); !errors.Is(err, ErrNoEngine) {
 		t.Errorf("error %v, want %v", err, ErrNoEngine)
 	}
@@ -245,7 +245,7 @@ func TestCleanWithoutAnEngineFailsOnlyIfThereIsSomethingToRemove(t *testing.T) {
 	}
 }
 
-func TestANameThatIsTakenIsRefusedAndTheOtherClusterStays(t *testing.T) {
+func TestDuplicateNameIsRejected(t *testing.T) {
 	f := newFakeEngine(t)
 	root := t.TempDir()
 	f.node("mine-control-plane", "mine", "")
@@ -253,7 +253,7 @@ func TestANameThatIsTakenIsRefusedAndTheOtherClusterStays(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := create(t.Context(), cfg, engine{name: "docker"}, resolved{}, host{}); !errors.Is(err, ErrNameTaken) {
+	if _, err := create(t.Context(), cfg, engine{name: "docker"}, resolvedImage{}, host{}); !errors.Is(err, ErrNameTaken) {
 		t.Errorf("error %v, want %v", err, ErrNameTaken)
 	}
 	if len(f.left()) != 1 {
@@ -262,13 +262,13 @@ func TestANameThatIsTakenIsRefusedAndTheOtherClusterStays(t *testing.T) {
 	if states, _ := readStates(root); len(states) != 0 {
 		t.Errorf("left behind: %v", states)
 	}
-	stateOf(t, root, "ours", true, false, phaseReady)
-	if err := (&state{Name: "ours"}).claim(root); !errors.Is(err, ErrNameTaken) {
+	writeState(t, root, "ours", true, false, phaseReady)
+	if err := (&state{Name: "ours"}).createDir(root); !errors.Is(err, ErrNameTaken) {
 		t.Errorf("error %v, want %v", err, ErrNameTaken)
 	}
 }
 
-func TestTheNodeImageIsTakenFromWhereItIs(t *testing.T) {
+func TestResolveNodeImage(t *testing.T) {
 	built := Archive{Ref: "localhost/reckon/kind-node:v1", Path: "/etc/hostname"}
 	ok := func(context.Context) (Archive, error) { return built, nil }
 	never := func(context.Context) (Archive, error) { return Archive{}, errors.New("no debootstrap") }
@@ -280,13 +280,13 @@ func TestTheNodeImageIsTakenFromWhereItIs(t *testing.T) {
 		says  string // expected substring of the error
 	}{
 		"auto, upstream is here":     {NodeImage{Build: never}, pinnedImage(""), pinnedImage(""), ""},
-		"auto, built once":           {NodeImage{Build: ok, Built: yes}, built.Ref, built.Ref, ""},
-		"auto, no registry":          {NodeImage{Want: "auto", Build: ok}, built.Ref, built.Ref, ""},
+		"auto, built once":           {NodeImage{Build: ok, IsCached: yes}, built.Ref, built.Ref, ""},
+		"auto, no registry":          {NodeImage{Source: "auto", Build: ok}, built.Ref, built.Ref, ""},
 		"auto, nothing works":        {NodeImage{Build: never}, "", "", "no route to host"},
-		"build":                      {NodeImage{Want: "build", Build: ok}, built.Ref, built.Ref, ""},
-		"build, nothing to build it": {NodeImage{Want: "build"}, "", "", "nothing to build"},
-		"a reference":                {NodeImage{Want: "my/node:v2"}, "my/node:v2", "my/node:v2", ""},
-		"a reference, not there":     {NodeImage{Want: "my/node:v2"}, "", "", "no route to host"},
+		"build":                      {NodeImage{Source: "build", Build: ok}, built.Ref, built.Ref, ""},
+		"build, nothing to build it": {NodeImage{Source: "build"}, "", "", "nothing to build"},
+		"a reference":                {NodeImage{Source: "my/node:v2"}, "my/node:v2", "my/node:v2", ""},
+		"a reference, not there":     {NodeImage{Source: "my/node:v2"}, "", "", "no route to host"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFakeEngine(t)
@@ -307,24 +307,24 @@ func TestTheNodeImageIsTakenFromWhereItIs(t *testing.T) {
 	}
 }
 
-func TestFindingsSayWhatToDo(t *testing.T) {
+func TestHostChecksSuggestRemedies(t *testing.T) {
 	t.Parallel()
 	good := parseProbe("caps 000001ffffffffff\ninstances 512\nwatches 524288\nfiles unlimited\nmemory 8000000\ndisk 50000000\n")
 	good.cgroup = 2
-	for _, f := range good.findings(3) {
+	for _, f := range good.checks(3) {
 		if !f.OK {
 			t.Errorf("%+v", f)
 		}
 	}
-	if good.lacksSysResource() {
+	if good.missingSysResource() {
 		t.Error("CAP_SYS_RESOURCE is there")
 	}
 	poor := parseProbe("caps 000001fffeffffff\ninstances 20\nwatches 100\nfiles 1024\nmemory 100000\ndisk 100\n")
 	poor.cgroup = 1
 	var text strings.Builder
 	fatal := 0
-	for _, f := range poor.findings(3) {
-		fmt.Fprintln(&text, f.OK, f.What)
+	for _, f := range poor.checks(3) {
+		fmt.Fprintln(&text, f.OK, f.Message)
 		if f.Fatal {
 			fatal++
 		}
@@ -413,7 +413,7 @@ func TestMarksNameTheirCluster(t *testing.T) {
 	}
 }
 
-func TestOptionsThatCannotWorkAreRefused(t *testing.T) {
+func TestInvalidOptionsAreRejected(t *testing.T) {
 	t.Parallel()
 	for name, cfg := range map[string]Config{
 		"no root":  {},
@@ -427,13 +427,13 @@ func TestOptionsThatCannotWorkAreRefused(t *testing.T) {
 	}
 }
 
-func TestRefusalsOfTheEngineSayWhatToDo(t *testing.T) {
+func TestEngineErrorsSuggestRemedies(t *testing.T) {
 	t.Parallel()
-	const said = `docker: Error response from daemon: OCI runtime create failed: unable to apply caps: operation not permitted: unknown
+	const output = `docker: Error response from daemon: OCI runtime create failed: unable to apply caps: operation not permitted: unknown
 
 Run 'docker run --help' for more information
 `
-	line := lastLines(said)
+	line := lastLines(output)
 	if !strings.Contains(line, "unable to apply caps") {
 		t.Errorf("kept %q", line)
 	}
@@ -444,7 +444,7 @@ Run 'docker run --help' for more information
 	}
 }
 
-func TestAFailedCommandSaysWhatPeopleCanUse(t *testing.T) {
+func TestCommandErrorOmitsDebugOutput(t *testing.T) {
 	t.Parallel()
 	err := &commandError{err: errors.New("exit status 1"), output: `I1130 02:09:45.1 123 initconfiguration.go:123] loading
 [kubelet-check] The kubelet is not healthy after 4m0s
@@ -462,13 +462,13 @@ runtime.main
 	}
 }
 
-func TestTheProviderOffersWhatIsRealAndNothingScripted(t *testing.T) {
+func TestProviderCapabilities(t *testing.T) {
 	t.Parallel()
 	p := &Provider{}
-	if missing := p.Offers().Missing(cluster.Capabilities{cluster.Kubelet, cluster.Traffic}); len(missing) > 0 {
+	if missing := p.Capabilities().Missing(cluster.Capabilities{cluster.Kubelet, cluster.Traffic}); len(missing) > 0 {
 		t.Errorf("missing %v", missing)
 	}
-	if missing := p.Offers().Missing(cluster.Capabilities{cluster.ScriptedReadiness}); len(missing) != 1 {
+	if missing := p.Capabilities().Missing(cluster.Capabilities{cluster.ScriptedReadiness}); len(missing) != 1 {
 		t.Error("readiness is the kubelet's")
 	}
 }
@@ -485,7 +485,7 @@ func TestHeadingsAreReadableInALog(t *testing.T) {
 	}
 }
 
-func TestARemovalThatFailsIsTriedOnceMore(t *testing.T) {
+func TestFailedRemovalIsRetriedOnce(t *testing.T) {
 	for name, c := range map[string]struct {
 		file, text string
 		left       bool
@@ -497,21 +497,21 @@ func TestARemovalThatFailsIsTriedOnceMore(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := newFakeEngine(t)
 			root := t.TempDir()
-			stateOf(t, root, "mine", true, false, phaseReady)
+			writeState(t, root, "mine", true, false, phaseReady)
 			f.node("mine-control-plane", "mine", layoutOf(root, "mine").mark())
 			f.write(c.file, c.text)
 			cfg, err := Config{Root: root, Options: cluster.Options{Name: "mine"}}.complete()
 			if err != nil {
 				t.Fatal(err)
 			}
-			err = (&Cluster{cfg: cfg, engine: engine{name: "docker"}, lay: layoutOf(root, "mine"), done: make(chan struct{})}).Down(t.Context())
+			err = (&Cluster{cfg: cfg, engine: engine{name: "docker"}, layout: layoutOf(root, "mine"), done: make(chan struct{})}).Down(t.Context())
 			if !c.left {
 				if err != nil || len(f.left()) > 0 {
 					t.Errorf("left %v, error %v", f.left(), err)
 				}
 				return
 			}
-			if cluster.LeftOf(err) == nil {
+			if cluster.AsCleanupError(err) == nil {
 				t.Fatalf("error %v, want one that says what is left", err)
 			}
 			for _, want := range []string{"kind cluster mine", layoutOf(root, "mine").dir, "`reckon clean`", "mine-control-plane is not removed", "the daemon is busy", "tried twice"} {
@@ -526,7 +526,7 @@ func TestARemovalThatFailsIsTriedOnceMore(t *testing.T) {
 	}
 }
 
-func TestAStartThatFailsAndCannotBeTakenDownSaysWhatIsLeft(t *testing.T) {
+func TestFailedCleanupReportsLeftovers(t *testing.T) {
 	f := newFakeEngine(t)
 	root := t.TempDir()
 	image := filepath.Join("images", "my", "node:v1")
@@ -536,16 +536,16 @@ func TestAStartThatFailsAndCannotBeTakenDownSaysWhatIsLeft(t *testing.T) {
 	f.write(image, "sha256:1")
 	f.write("half-a-node", inspected(t, "half-a-node", "mine", layoutOf(root, "mine").mark()))
 	f.write("rm-fails", strings.Repeat("busy\n", 9))
-	_, err := Up(t.Context(), Config{Root: root, Options: cluster.Options{Name: "mine"}, NodeImage: NodeImage{Want: "my/node:v1"}})
-	if left := cluster.LeftOf(err); left == nil || !strings.Contains(left.Error(), "half-a-node is not removed") {
+	_, err := Up(t.Context(), Config{Root: root, Options: cluster.Options{Name: "mine"}, NodeImage: NodeImage{Source: "my/node:v1"}})
+	if left := cluster.AsCleanupError(err); left == nil || !strings.Contains(left.Error(), "half-a-node is not removed") {
 		t.Errorf("error %v\ncalls\n%s", err, f.calls())
 	}
 }
 
-func TestAnEngineThatHangsKeepsNobody(t *testing.T) {
+func TestHungEngineTimesOut(t *testing.T) {
 	f := newFakeEngine(t)
 	f.write("hangs", "")
-	if _, err := (engine{name: "docker"}).within(t.Context(), 50*time.Millisecond, "info"); !errors.Is(err, errNoAnswer) || !strings.Contains(err.Error(), "docker info: no answer within 50ms") {
+	if _, err := (engine{name: "docker"}).runWithTimeout(t.Context(), 50*time.Millisecond, "info"); !errors.Is(err, errTimeout) || !strings.Contains(err.Error(), "docker info: no answer within 50ms") {
 		t.Errorf("at the limit of a command: %v", err)
 	}
 	stop := errors.New("stopped by a test")
@@ -561,29 +561,29 @@ func TestAnEngineThatHangsKeepsNobody(t *testing.T) {
 	}
 }
 
-func TestEveryCommandHasALimitButTheWaitForANodesEnd(t *testing.T) {
+func TestOnlyWaitHasNoTimeout(t *testing.T) {
 	t.Parallel()
 	for _, command := range []string{"info", "version", "ps", "inspect", "image", "images", "network", "run", "rm", "rmi", "load", "pull", "another"} {
-		if limit(command) <= 0 {
+		if commandTimeout(command) <= 0 {
 			t.Errorf("%s may take for ever", command)
 		}
 	}
-	if limit("wait") != 0 {
+	if commandTimeout("wait") != 0 {
 		t.Error("a node may run for as long as it likes")
 	}
 }
 
-func TestAnImageThatCannotBeHadIsNamed(t *testing.T) {
+func TestUnavailableImageIsNamed(t *testing.T) {
 	newFakeEngine(t)
-	_, err := NodeImage{Want: "my/node:v2"}.resolve(t.Context(), engine{name: "docker"}, func(string) {})
+	_, err := NodeImage{Source: "my/node:v2"}.resolve(t.Context(), engine{name: "docker"}, func(string) {})
 	if !errors.Is(err, ErrNoImage) || !strings.Contains(err.Error(), "my/node:v2") {
 		t.Errorf("error %v, want the image in it", err)
 	}
 }
 
-func TestAnOptionInThePlaceOfAnImageNeverReachesTheEngine(t *testing.T) {
+func TestFlagAsImageIsRejected(t *testing.T) {
 	f := newFakeEngine(t)
-	if _, err := Up(t.Context(), Config{Root: t.TempDir(), NodeImage: NodeImage{Want: "--privileged"}}); err == nil {
+	if _, err := Up(t.Context(), Config{Root: t.TempDir(), NodeImage: NodeImage{Source: "--privileged"}}); err == nil {
 		t.Error("no error")
 	}
 	if strings.Contains(f.calls(), "--privileged") {

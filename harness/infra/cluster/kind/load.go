@@ -18,23 +18,23 @@ func loadImage(ctx context.Context, node nodes.Node, archive string) error {
 		return err
 	}
 	defer f.Close()
-	err = nodeutils.LoadImageArchive(bound{node, ctx}, f)
+	err = nodeutils.LoadImageArchive(contextNode{node, ctx}, f)
 	if err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 	if run := kindexec.RunErrorForError(err); run != nil {
-		return explain(fmt.Errorf("%w: %s", run.Inner, lastLines(string(run.Output))))
+		return explainDiskError(fmt.Errorf("%w: %s", run.Inner, lastLines(string(run.Output))))
 	}
 	return err
 }
 
 // contextNode is a node whose commands are canceled with ctx.
-type bound struct {
+type contextNode struct {
 	nodes.Node
 	ctx context.Context
 }
 
 // Command calls CommandContext with the node's context.
-func (b bound) Command(name string, args ...string) kindexec.Cmd {
+func (b contextNode) Command(name string, args ...string) kindexec.Cmd {
 	return b.CommandContext(b.ctx, name, args...)
 }

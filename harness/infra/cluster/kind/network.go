@@ -32,21 +32,21 @@ var networkVariable = map[string]string{
 
 // networkEnvLock protects the environment variable that selects kind's network. Any number of
 // clusters can be created concurrently, provided that they use the same network.
-type gate struct {
+type networkEnvLock struct {
 	mu    sync.Mutex
 	free  sync.Cond
 	name  string
 	users int
 }
 
-var network = func() *gate {
-	g := &gate{}
+var networkEnv = func() *networkEnvLock {
+	g := &networkEnvLock{}
 	g.free.L = &g.mu
 	return g
 }()
 
 // enter waits until no other network name is in use, then sets the variable.
-func (g *gate) enter(variable, name string) (leave func(), err error) {
+func (g *networkEnvLock) enter(variable, name string) (leave func(), err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for g.users > 0 && g.name != name {
@@ -77,11 +77,11 @@ func (e engine) useNetwork(ctx context.Context, root string) (release func(), er
 		return func() {}, nil
 	}
 	name := networkName(root)
-	lock, err := filelock.Share(networkLock(root))
+	lock, err := filelock.LockShared(networkLock(root))
 	if err != nil {
 		return nil, err
 	}
-	leave, err := network.enter(variable, name)
+	leave, err := networkEnv.enter(variable, name)
 	if err != nil {
 		lock.Release()
 		return nil, err
@@ -132,7 +132,7 @@ func (e engine) dropNetwork(ctx context.Context, root string) (bool, error) {
 	if _, err := os.Stat(root); errors.Is(err, os.ErrNotExist) {
 		return false, nil // no cluster was ever created
 	}
-	lock, err := filelock.Try(networkLock(root))
+	lock, err := filelock.TryLock(networkLock(root))
 	if lock == nil || err != nil { // a nil lock means that a cluster is being created
 		return false, err
 	}
@@ -142,7 +142,7 @@ func (e engine) dropNetwork(ctx context.Context, root string) (bool, error) {
 		return false, err
 	}
 	if _, err := e.run(ctx, append([]string{"network", "rm"}, strings.Fields(out)...)...); err != nil {
-		if staysOrIsGone(err) {
+		if isInUseOrNotFound(err) {
 			return false, nil
 		}
 		return false, err
@@ -152,7 +152,7 @@ func (e engine) dropNetwork(ctx context.Context, root string) (bool, error) {
 
 // isInUseOrNotFound reports whether removing a network failed because it is in use or missing. It
 // matches the messages of docker, nerdctl and podman (pkg/domain/infra/abi/network.go, NetworkRm).
-func staysOrIsGone(err error) bool {
+func isInUseOrNotFound(err error) bool {
 	text := err.Error()
-	return slices.ContainsFunc([]string{"active endpoints", "in use", "being used", "not found"}, func(said string) bool { return strings.Contains(text, said) })
+	return slices.ContainsFunc([]string{"active endpoints", "in use", "being used", "not found"}, func(output string) bool { return strings.Contains(text, output) })
 }

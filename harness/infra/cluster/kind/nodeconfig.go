@@ -60,7 +60,7 @@ func containerdPatches(h host) []string {
 	var out []string
 	for version, plugin := range map[int]string{2: "io.containerd.grpc.v1.cri", 3: "io.containerd.cri.v1.runtime"} {
 		patch := fmt.Sprintf("version = %d\n", version)
-		if h.lacksSysResource() {
+		if h.missingSysResource() {
 			patch += fmt.Sprintf("[plugins.%q]\n  restrict_oom_score_adj = true\n", plugin)
 		}
 		if h.cgroup == 1 {

@@ -16,28 +16,28 @@ var ErrNoImage = errors.New("no image for the nodes")
 const ImageLabel = "dev.reckon=kind-node"
 
 // resolvedImage is an image that is present in the engine.
-type resolved struct{ ref, id string }
+type resolvedImage struct{ ref, id string }
 
 // resolve ensures that the engine has the node image. It prefers a local image to pulling or
 // building one.
-func (n NodeImage) resolve(ctx context.Context, e engine, progress func(string)) (resolved, error) {
-	switch n.Want {
+func (n NodeImage) resolve(ctx context.Context, e engine, progress func(string)) (resolvedImage, error) {
+	switch n.Source {
 	case "", "auto":
 		return n.auto(ctx, e, progress)
 	case "build":
 		return n.build(ctx, e, progress)
 	}
-	return have(ctx, e, n.Want, progress)
+	return ensureImage(ctx, e, n.Source, progress)
 }
 
-func (n NodeImage) auto(ctx context.Context, e engine, progress func(string)) (resolved, error) {
+func (n NodeImage) auto(ctx context.Context, e engine, progress func(string)) (resolvedImage, error) {
 	pinned := pinnedImage(n.Kubernetes)
 	for _, ref := range slices.Compact([]string{e.reference(pinned), e.reference(tagOf(pinned))}) {
 		if id, err := e.imageID(ctx, ref); err != nil || id != "" {
-			return resolved{ref, id}, err
+			return resolvedImage{ref, id}, err
 		}
 	}
-	if n.Build != nil && n.Built != nil && n.Built(ctx) {
+	if n.Build != nil && n.IsCached != nil && n.IsCached(ctx) {
 		return n.build(ctx, e, progress)
 	}
 	got, pullErr := pull(ctx, e, e.reference(pinned), progress)
@@ -59,24 +59,24 @@ func (n NodeImage) auto(ctx context.Context, e engine, progress func(string)) (r
 }
 
 // ensureImage returns the image ref, pulling it if the engine does not have it.
-func have(ctx context.Context, e engine, ref string, progress func(string)) (resolved, error) {
+func ensureImage(ctx context.Context, e engine, ref string, progress func(string)) (resolvedImage, error) {
 	id, err := e.imageID(ctx, ref)
 	if err != nil || id != "" {
-		return resolved{ref, id}, err
+		return resolvedImage{ref, id}, err
 	}
 	return pull(ctx, e, ref, progress)
 }
 
 // pullAttempts is how often a pull is tried, pullPause apart, so that a brief network failure does
 // not trigger a half-hour build. kind tries five times.
-const pulls = 3
+const pullAttempts = 3
 
 var pullPause = 2 * time.Second
 
-func pull(ctx context.Context, e engine, ref string, progress func(string)) (resolved, error) {
+func pull(ctx context.Context, e engine, ref string, progress func(string)) (resolvedImage, error) {
 	progress("pulling " + ref)
 	_, err := e.run(ctx, "pull", "--quiet", ref)
-	for again := 1; again < pulls && err != nil && ctx.Err() == nil && !isFinal(err); again++ {
+	for again := 1; again < pullAttempts && err != nil && ctx.Err() == nil && !isPermanent(err); again++ {
 		select {
 		case <-time.After(pullPause):
 			_, err = e.run(ctx, "pull", "--quiet", ref)
@@ -84,51 +84,51 @@ func pull(ctx context.Context, e engine, ref string, progress func(string)) (res
 		}
 	}
 	if ctx.Err() != nil {
-		return resolved{}, context.Cause(ctx)
+		return resolvedImage{}, context.Cause(ctx)
 	}
 	if err != nil {
-		return resolved{}, fmt.Errorf("%w: %s is not here and cannot be pulled: %w", ErrNoImage, ref, err)
+		return resolvedImage{}, fmt.Errorf("%w: %s is not here and cannot be pulled: %w", ErrNoImage, ref, err)
 	}
 	id, err := e.imageID(ctx, ref)
-	return resolved{ref, id}, err
+	return resolvedImage{ref, id}, err
 }
 
 // isPermanent reports whether retrying a failed pull is pointless: the image does not exist, the
 // disk is full, or the engine hangs.
-func isFinal(err error) bool {
-	return errors.Is(err, errNoAnswer) || slices.ContainsFunc([]string{"manifest unknown", "not found", "no space left on device"},
-		func(said string) bool { return strings.Contains(err.Error(), said) })
+func isPermanent(err error) bool {
+	return errors.Is(err, errTimeout) || slices.ContainsFunc([]string{"manifest unknown", "not found", "no space left on device"},
+		func(output string) bool { return strings.Contains(err.Error(), output) })
 }
 
 // build builds Reckon's node image and loads it into the engine if it is missing.
-func (n NodeImage) build(ctx context.Context, e engine, progress func(string)) (resolved, error) {
+func (n NodeImage) build(ctx context.Context, e engine, progress func(string)) (resolvedImage, error) {
 	if n.Build == nil {
-		return resolved{}, fmt.Errorf("%w: nothing to build it with", ErrNoImage)
+		return resolvedImage{}, fmt.Errorf("%w: nothing to build it with", ErrNoImage)
 	}
 	archive, err := n.Build(ctx)
 	if err != nil && ctx.Err() == nil {
 		err = fmt.Errorf("%w: %w", ErrNoImage, err)
 	}
 	if err != nil {
-		return resolved{}, err
+		return resolvedImage{}, err
 	}
 	id, err := e.imageID(ctx, archive.Ref)
 	if err != nil || id != "" {
-		return resolved{archive.Ref, id}, err
+		return resolvedImage{archive.Ref, id}, err
 	}
 	progress("loading the node image " + archive.Ref)
 	if _, err := e.run(ctx, "load", "--input", archive.Path); err != nil {
-		return resolved{}, explain(err)
+		return resolvedImage{}, explainDiskError(err)
 	}
 	id, err = e.imageID(ctx, archive.Ref)
 	if err == nil && id == "" {
 		err = fmt.Errorf("%w: %s loaded %s, and does not know %s", ErrNoImage, e.name, archive.Path, archive.Ref)
 	}
-	return resolved{archive.Ref, id}, err
+	return resolvedImage{archive.Ref, id}, err
 }
 
 // explainDiskError adds a readable explanation when the engine's disk is full.
-func explain(err error) error {
+func explainDiskError(err error) error {
 	if err != nil && strings.Contains(err.Error(), "no space left on device") {
 		return fmt.Errorf("the disk of the container engine is full: %w", err)
 	}

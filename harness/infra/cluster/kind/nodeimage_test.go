@@ -11,7 +11,7 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain"
 )
 
-func TestAVersionHasTheImageThatIsPublished(t *testing.T) {
+func TestPinnedImage(t *testing.T) {
 	t.Parallel()
 	for version, want := range map[string]string{
 		"":         defaults.Image,
@@ -35,7 +35,7 @@ func TestDefaultKubernetesHasPublishedImage(t *testing.T) {
 	}
 }
 
-func TestAnImageIsHadByWhateverWayThereIs(t *testing.T) {
+func TestNodeImageFallbacks(t *testing.T) {
 	const none = `case "$1" in image) exit 1 ;; pull) `
 	for name, tt := range map[string]struct {
 		engine, script, version string
@@ -50,7 +50,7 @@ func TestAnImageIsHadByWhateverWayThereIs(t *testing.T) {
 		"not published, built":       {"docker", none + `echo "manifest unknown" >&2; exit 1 ;; esac`, "v1.37.2", true, "localhost/reckon/kind-node:v1", "", 1},
 		"not published":              {"docker", none + `echo "manifest unknown" >&2; exit 1 ;; esac`, "v1.37.2", false, "", "kindest/node:v1.37.2 is not here and cannot be pulled: docker pull: exit status 1: manifest unknown (releases of kind have images of Kubernetes v1.37.0, v1.36.4, ", 1},
 		"a full disk":                {"docker", none + `echo "no space left on device" >&2; exit 1 ;; esac`, "v1.36.4", false, "", "no space left on device", 1},
-		"no registry":                {"docker", none + `echo "no route to host" >&2; exit 1 ;; esac`, "v1.36.4", false, "", "no route to host", pulls},
+		"no registry":                {"docker", none + `echo "no route to host" >&2; exit 1 ;; esac`, "v1.36.4", false, "", "no route to host", pullAttempts},
 	} {
 		t.Run(name, func(t *testing.T) {
 			calls := withPrograms(t, map[string]string{tt.engine: tt.script})

@@ -9,7 +9,7 @@ import (
 )
 
 // ErrUnsuitableHost means that the container engine's host cannot run kind nodes.
-var ErrUnfit = errors.New("nodes cannot run here")
+var ErrUnsuitableHost = errors.New("nodes cannot run here")
 
 // host describes the engine's machine, which may be remote, as seen from a privileged container.
 type host struct {
@@ -25,7 +25,7 @@ type host struct {
 // capSysResource is CAP_SYS_RESOURCE, which is required to raise a limit or lower an OOM score.
 const capSysResource = 24
 
-func (h host) lacksSysResource() bool { return h.capabilities>>capSysResource&1 == 0 }
+func (h host) missingSysResource() bool { return h.capabilities>>capSysResource&1 == 0 }
 
 // probeScript prints the host's limits. It must work in any node image.
 const probeScript = `sed -n 's/^CapBnd:[[:space:]]*/caps /p' /proc/self/status
@@ -47,7 +47,7 @@ func (e engine) probe(ctx context.Context, root, image string) (host, error) {
 		if ctx.Err() != nil {
 			return host{}, err
 		}
-		return host{}, fmt.Errorf("%w: %w%s", ErrUnfit, explain(err), privilegedHint(err))
+		return host{}, fmt.Errorf("%w: %w%s", ErrUnsuitableHost, explainDiskError(err), privilegedHint(err))
 	}
 	h := parseProbe(out)
 	h.cgroup, err = e.cgroupVersion(ctx)
@@ -90,11 +90,11 @@ func parseProbe(out string) host {
 
 // HostCheck is the result of one preflight check. Message states the observed value and any remedy
 // in one line.
-type Finding struct {
+type HostCheck struct {
 	OK bool
 	// Fatal is true if no cluster can start.
-	Fatal bool
-	What  string
+	Fatal   bool
+	Message string
 }
 
 // Resources that nodes need. kubelet, containerd and systemd use inotify; kind's known issues ("too
@@ -110,18 +110,18 @@ const (
 )
 
 // checks compares the host's resources with what the given number of nodes needs.
-func (h host) findings(nodes int) []Finding {
+func (h host) checks(nodes int) []HostCheck {
 	need := int64(memoryFirstNode + (nodes-1)*memoryPerNode)
-	out := []Finding{
+	out := []HostCheck{
 		atLeast("inotify instances", h.instances, instancesPerNode*nodes, "sysctl -w fs.inotify.max_user_instances=512", false),
 		atLeast("inotify watches", h.watches, watchesPerNode*nodes, "sysctl -w fs.inotify.max_user_watches=524288", false),
-		{OK: h.files == 0 || h.files >= wantFiles, What: fmt.Sprintf("%s open files allowed in a container, %d wanted (the engine's default-ulimits)", orUnlimited(h.files), wantFiles)},
-		{OK: h.memory >= need, Fatal: h.memory < need/2, What: fmt.Sprintf("%d MB of memory available, %d MB wanted with %d node(s)", h.memory>>20, need>>20, nodes)},
-		{OK: h.disk >= wantDisk, Fatal: h.disk < wantDisk/3, What: fmt.Sprintf("%d GB free on the engine's disk, %d GB wanted", h.disk>>30, int64(wantDisk)>>30)},
-		{OK: true, What: cgroupMeans(h.cgroup)},
+		{OK: h.files == 0 || h.files >= wantFiles, Message: fmt.Sprintf("%s open files allowed in a container, %d wanted (the engine's default-ulimits)", orUnlimited(h.files), wantFiles)},
+		{OK: h.memory >= need, Fatal: h.memory < need/2, Message: fmt.Sprintf("%d MB of memory available, %d MB wanted with %d node(s)", h.memory>>20, need>>20, nodes)},
+		{OK: h.disk >= wantDisk, Fatal: h.disk < wantDisk/3, Message: fmt.Sprintf("%d GB free on the engine's disk, %d GB wanted", h.disk>>30, int64(wantDisk)>>30)},
+		{OK: true, Message: describeCgroup(h.cgroup)},
 	}
-	if h.lacksSysResource() {
-		out = append(out, Finding{OK: true, What: "no CAP_SYS_RESOURCE, not even privileged: containers keep the OOM score of their node"})
+	if h.missingSysResource() {
+		out = append(out, HostCheck{OK: true, Message: "no CAP_SYS_RESOURCE, not even privileged: containers keep the OOM score of their node"})
 	}
 	return out
 }
@@ -133,41 +133,41 @@ func orUnlimited(n int) string {
 	return strconv.Itoa(n)
 }
 
-func cgroupMeans(version int) string {
+func describeCgroup(version int) string {
 	if version == 1 {
 		return "cgroup v1: kubelets are told to put up with it (failCgroupV1: false), and drive cgroups themselves"
 	}
 	return "cgroup v2"
 }
 
-func atLeast(what string, got, want int, remedy string, fatal bool) Finding {
-	f := Finding{OK: got >= want, Fatal: fatal && got < want, What: fmt.Sprintf("%d %s, %d wanted", got, what, want)}
+func atLeast(what string, got, want int, remedy string, fatal bool) HostCheck {
+	f := HostCheck{OK: got >= want, Fatal: fatal && got < want, Message: fmt.Sprintf("%d %s, %d wanted", got, what, want)}
 	if !f.OK {
-		f.What += ": " + remedy
+		f.Message += ": " + remedy
 	}
 	return f
 }
 
 // CheckHost checks the container engine and its host for `reckon doctor`. It checks host limits
 // only if a node image is already present, and never pulls one.
-func Examine(ctx context.Context, root string, nodes int) []Finding {
+func CheckHost(ctx context.Context, root string, nodes int) []HostCheck {
 	e, err := findEngine(ctx)
 	if err != nil {
-		return []Finding{{Fatal: true, What: err.Error()}}
+		return []HostCheck{{Fatal: true, Message: err.Error()}}
 	}
-	out := []Finding{{OK: true, What: fmt.Sprintf("container engine: %s %s", e.name, e.version(ctx))}}
+	out := []HostCheck{{OK: true, Message: fmt.Sprintf("container engine: %s %s", e.name, e.version(ctx))}}
 	image, err := e.anyNodeImage(ctx)
 	if err != nil {
-		return append(out, Finding{Fatal: true, What: err.Error()})
+		return append(out, HostCheck{Fatal: true, Message: err.Error()})
 	}
 	if image == "" {
-		return append(out, Finding{OK: true, What: "privileged containers and limits: seen once the engine has a node image (reckon cluster up --provider kind)"})
+		return append(out, HostCheck{OK: true, Message: "privileged containers and limits: seen once the engine has a node image (reckon cluster up --provider kind)"})
 	}
 	h, err := e.probe(ctx, root, image)
 	if err != nil {
-		return append(out, Finding{Fatal: true, What: err.Error()})
+		return append(out, HostCheck{Fatal: true, Message: err.Error()})
 	}
-	return append(append(out, Finding{OK: true, What: "privileged containers run"}), h.findings(nodes)...)
+	return append(append(out, HostCheck{OK: true, Message: "privileged containers run"}), h.checks(nodes)...)
 }
 
 // anyNodeImage returns any local node image from Reckon or kind, or "" if there is none.

@@ -24,10 +24,10 @@ func (p *Provider) Name() string { return providerName }
 func (p *Provider) Fidelity() string { return fidelity }
 
 // Capabilities returns the capabilities of kind clusters.
-func (p *Provider) Offers() cluster.Capabilities { return cluster.Offered(providerName) }
+func (p *Provider) Capabilities() cluster.Capabilities { return cluster.CapabilitiesOf(providerName) }
 
-// Prepare ensures that the engine has the node image. It returns ErrNoImage if none is available.
-func (p *Provider) Prepare(ctx context.Context) error {
+// RunSetUp ensures that the engine has the node image. It returns ErrNoImage if none is available.
+func (p *Provider) RunSetUp(ctx context.Context) error {
 	cfg, err := p.Config.complete()
 	if err != nil {
 		return err
@@ -62,6 +62,6 @@ func (p *Provider) Down(ctx context.Context, name string) error {
 }
 
 // Clean removes what crashed runs left behind, or every cluster if all is true.
-func (p *Provider) Clean(ctx context.Context, all bool) ([]cluster.Removed, error) {
+func (p *Provider) Clean(ctx context.Context, all bool) ([]cluster.RemovedResource, error) {
 	return Clean(ctx, p.Config.Root, all)
 }

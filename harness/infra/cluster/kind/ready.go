@@ -16,8 +16,8 @@ import (
 // error states what was not ready.
 func awaitReady(ctx context.Context, client clientset.Interface, n int) error {
 	var missing string
-	err := wait.PollUntilContextCancel(ctx, poll, true, func(ctx context.Context) (bool, error) {
-		missing = lacks(ctx, client, n)
+	err := wait.PollUntilContextCancel(ctx, pollInterval, true, func(ctx context.Context) (bool, error) {
+		missing = notReadyReason(ctx, client, n)
 		return missing == "", nil
 	})
 	if err != nil && ctx.Err() != nil {
@@ -30,7 +30,7 @@ func awaitReady(ctx context.Context, client clientset.Interface, n int) error {
 }
 
 // notReadyReason returns why the cluster is not ready, or "" if it is.
-func lacks(ctx context.Context, client clientset.Interface, n int) string {
+func notReadyReason(ctx context.Context, client clientset.Interface, n int) string {
 	list, err := client.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return err.Error()

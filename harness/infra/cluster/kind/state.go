@@ -109,7 +109,7 @@ func readStates(root string) (map[string]*state, error) {
 }
 
 // createDir atomically creates the cluster's directory, or returns ErrNameTaken.
-func (s *state) claim(root string) error {
+func (s *state) createDir(root string) error {
 	l := layoutOf(root, s.Name)
 	if err := os.MkdirAll(root, 0o700); err != nil {
 		return err

@@ -66,32 +66,32 @@ func preflight(ctx context.Context, e engine, cfg Config, image string) (host, e
 	if err != nil {
 		return host{}, err
 	}
-	for _, f := range h.findings(cfg.Nodes) {
+	for _, f := range h.checks(cfg.Nodes) {
 		if f.Fatal {
-			return host{}, fmt.Errorf("%w: %s", ErrUnfit, f.What)
+			return host{}, fmt.Errorf("%w: %s", ErrUnsuitableHost, f.Message)
 		}
 		if !f.OK {
-			cfg.Progress("only " + f.What)
+			cfg.Progress("only " + f.Message)
 		}
 	}
 	return h, nil
 }
 
 // create reserves the cluster's name. It starts no node.
-func create(ctx context.Context, cfg Config, e engine, image resolved, h host) (*Cluster, error) {
+func create(ctx context.Context, cfg Config, e engine, image resolvedImage, h host) (*Cluster, error) {
 	owner, err := process.Self()
 	if err != nil {
 		return nil, err
 	}
 	c := &Cluster{
-		cfg: cfg, engine: e, image: image, host: h, lay: layoutOf(cfg.Root, cfg.Name), done: make(chan struct{}),
+		cfg: cfg, engine: e, image: image, host: h, layout: layoutOf(cfg.Root, cfg.Name), done: make(chan struct{}),
 		state: &state{
 			Name: cfg.Name, Phase: phaseCreating, Created: cfg.Clock.Now().UTC(), Owner: owner, Detached: cfg.Detached,
 			Nodes: cfg.Nodes, Image: image.ref, Kubeconfig: layoutOf(cfg.Root, cfg.Name).kubeconfig(), Labels: cfg.Labels,
 		},
 	}
-	if err := c.state.claim(cfg.Root); err != nil {
-		return nil, explain(err)
+	if err := c.state.createDir(cfg.Root); err != nil {
+		return nil, explainDiskError(err)
 	}
 	all, err := e.nodes(ctx)
 	for _, n := range all {
@@ -100,7 +100,7 @@ func create(ctx context.Context, cfg Config, e engine, image resolved, h host) (
 		}
 	}
 	if err != nil {
-		return nil, errors.Join(err, os.RemoveAll(c.lay.dir))
+		return nil, errors.Join(err, os.RemoveAll(c.layout.dir))
 	}
 	return c, nil
 }
@@ -131,11 +131,11 @@ func (c *Cluster) boot(ctx context.Context) error {
 	if err := awaitReady(ctx, c.client, c.cfg.Nodes); err != nil {
 		return err
 	}
-	if err := c.collectFacts(ctx); err != nil {
+	if err := c.collectMetadata(ctx); err != nil {
 		return err
 	}
 	c.state.Phase, c.state.Server = phaseReady, c.rest.Host
-	if err := c.state.write(c.lay); err != nil {
+	if err := c.state.write(c.layout); err != nil {
 		return err
 	}
 	if !c.cfg.Detached {
@@ -157,7 +157,7 @@ func (c *Cluster) makeNodes(ctx context.Context) error {
 		result <- c.kind.Create(c.cfg.Name,
 			kindcluster.CreateWithV1Alpha4Config(clusterConfig(c.cfg, c.host, c.image.ref)),
 			kindcluster.CreateWithRetain(true), // keep failed nodes for their logs; Down removes them
-			kindcluster.CreateWithKubeconfigPath(c.lay.kubeconfig()),
+			kindcluster.CreateWithKubeconfigPath(c.layout.kubeconfig()),
 			kindcluster.CreateWithDisplayUsage(false), kindcluster.CreateWithDisplaySalutation(false))
 	}()
 	select {
@@ -190,7 +190,7 @@ func describe(err error) error {
 	if run == nil {
 		return err
 	}
-	return explain(&commandError{err: err, output: string(run.Output)})
+	return explainDiskError(&commandError{err: err, output: string(run.Output)})
 }
 
 // commandError is a failed command on a node, with all of its output.
@@ -202,28 +202,28 @@ type commandError struct {
 func (e *commandError) Unwrap() error { return e.err }
 
 // stackFrame matches a function name or source location in a stack trace.
-var frame = regexp.MustCompile(`^\s*\S+(\.go:\d+|\.\S+)$`)
+var stackFrame = regexp.MustCompile(`^\s*\S+(\.go:\d+|\.\S+)$`)
 
 // debugLine matches an info-level klog line.
 var debugLine = regexp.MustCompile(`^I\d{4} `)
 
 // Error returns the last ten lines of output, without kubeadm's stack traces and debug logs.
 func (e *commandError) Error() string {
-	var said []string
+	var output []string
 	for line := range strings.Lines(e.output) {
-		if line = strings.TrimSpace(line); line != "" && !frame.MatchString(line) && !debugLine.MatchString(line) {
-			said = append(said, line)
+		if line = strings.TrimSpace(line); line != "" && !stackFrame.MatchString(line) && !debugLine.MatchString(line) {
+			output = append(output, line)
 		}
 	}
-	return fmt.Sprintf("%v:\n%s", e.err, strings.Join(said[max(0, len(said)-10):], "\n"))
+	return fmt.Sprintf("%v:\n%s", e.err, strings.Join(output[max(0, len(output)-10):], "\n"))
 }
 
 // connect reads the kubeconfig that kind wrote.
 func (c *Cluster) connect() error {
-	if err := os.Chmod(c.lay.kubeconfig(), 0o600); err != nil {
+	if err := os.Chmod(c.layout.kubeconfig(), 0o600); err != nil {
 		return err
 	}
-	cfg, err := clientcmd.BuildConfigFromFlags("", c.lay.kubeconfig())
+	cfg, err := clientcmd.BuildConfigFromFlags("", c.layout.kubeconfig())
 	if err != nil {
 		return err
 	}
@@ -235,7 +235,7 @@ func (c *Cluster) connect() error {
 // nodes returns kind's handles for the cluster's nodes. kind's call takes no context, so it keeps
 // running in the background if ctx ends.
 func (c *Cluster) nodes(ctx context.Context) ([]nodes.Node, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, limit("ps"), fmt.Errorf("listing the nodes: %w within %s", errNoAnswer, limit("ps")))
+	ctx, cancel := context.WithTimeoutCause(ctx, commandTimeout("ps"), fmt.Errorf("listing the nodes: %w within %s", errTimeout, commandTimeout("ps")))
 	defer cancel()
 	var all []nodes.Node
 	result := make(chan error, 1)

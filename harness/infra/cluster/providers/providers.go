@@ -16,12 +16,12 @@ import (
 )
 
 // Config holds the inputs for all providers. Each provider uses only the fields it needs.
-type Means struct {
+type Config struct {
 	// Root is the directory that holds all clusters.
 	Root string
 	// Artifacts maps component names to their builds.
-	Parts   map[string]toolchain.Artifact
-	Builder *toolchain.Builder
+	Artifacts map[string]toolchain.Artifact
+	Builder   *toolchain.Builder
 	// Kubernetes is the Kubernetes version. Empty means the pinned version.
 	Kubernetes string
 	// NodeImage is "auto" (or empty), "build", or an image reference.
@@ -30,23 +30,23 @@ type Means struct {
 	Progress func(step string)
 }
 
-var makers = map[string]func(Means) (cluster.Provider, error){
-	cluster.Embedded: func(m Means) (cluster.Provider, error) {
-		p, err := Embedded(m)
+var constructors = map[string]func(Config) (cluster.Provider, error){
+	cluster.Embedded: func(m Config) (cluster.Provider, error) {
+		p, err := NewEmbedded(m)
 		if err != nil {
 			return nil, err // not p: a nil *Provider is not a nil interface
 		}
 		return p, nil
 	},
-	cluster.Kind: func(m Means) (cluster.Provider, error) { return Kind(m), nil },
+	cluster.Kind: func(m Config) (cluster.Provider, error) { return NewKind(m), nil },
 }
 
 // New returns the named provider.
-func New(name string, m Means) (cluster.Provider, error) {
+func New(name string, m Config) (cluster.Provider, error) {
 	if _, err := cluster.Describe(name); err != nil {
 		return nil, err
 	}
-	make, ok := makers[name]
+	make, ok := constructors[name]
 	if !ok {
 		return nil, fmt.Errorf("provider %s makes no clusters", name)
 	}
@@ -65,10 +65,10 @@ func All(root string) []cluster.Provider {
 func KindRoot(root string) string { return filepath.Join(root, ".kind") }
 
 // NewEmbedded returns an embedded provider that runs the binaries in m.Artifacts.
-func Embedded(m Means) (*embedded.Provider, error) {
+func NewEmbedded(m Config) (*embedded.Provider, error) {
 	cfg := embedded.Config{Root: m.Root, Versions: map[string]string{}, Digests: map[string]string{}, Progress: m.Progress}
 	manager := component.Kubernetes
-	if _, own := m.Parts[component.ControllerManager]; own {
+	if _, own := m.Artifacts[component.ControllerManager]; own {
 		manager = component.ControllerManager
 	}
 	for _, p := range []struct {
@@ -81,7 +81,7 @@ func Embedded(m Means) (*embedded.Provider, error) {
 		{component.Kubernetes, "kube-scheduler", &cfg.Binaries.Scheduler},
 		{"kwok", "kwok", &cfg.Binaries.Kwok},
 	} {
-		artifact, ok := m.Parts[p.component]
+		artifact, ok := m.Artifacts[p.component]
 		if !ok {
 			return nil, fmt.Errorf("component %s was not built", p.component)
 		}
@@ -101,14 +101,14 @@ func Embedded(m Means) (*embedded.Provider, error) {
 }
 
 // NewKind returns a kind provider that can build its node image with m.Builder.
-func Kind(m Means) *kind.Provider {
+func NewKind(m Config) *kind.Provider {
 	req := toolchain.Request{Component: "kind-node", Version: m.Kubernetes}
 	return &kind.Provider{Config: kind.Config{
 		Root: KindRoot(m.Root), Progress: m.Progress,
 		NodeImage: kind.NodeImage{
-			Want: m.NodeImage, Kubernetes: m.Kubernetes,
-			Built: func(context.Context) bool { return m.Builder.Cached(req) },
-			Build: func(ctx context.Context) (kind.Archive, error) { return nodeArchive(ctx, m.Builder, req) },
+			Source: m.NodeImage, Kubernetes: m.Kubernetes,
+			IsCached: func(context.Context) bool { return m.Builder.Cached(req) },
+			Build:    func(ctx context.Context) (kind.Archive, error) { return nodeArchive(ctx, m.Builder, req) },
 		},
 	}}
 }

@@ -17,7 +17,7 @@ func artifact(component, version string, programs ...string) toolchain.Artifact 
 	return a
 }
 
-func TestAClusterRunsTheControllerManagerOfItsOwnVersion(t *testing.T) {
+func TestSeparateControllerManagerVersion(t *testing.T) {
 	t.Parallel()
 	const manager = "kube-controller-manager"
 	for name, c := range map[string]struct {
@@ -37,7 +37,7 @@ func TestAClusterRunsTheControllerManagerOfItsOwnVersion(t *testing.T) {
 			if c.own {
 				parts[manager] = artifact(manager, "v1.36.3", manager)
 			}
-			p, err := providers.Embedded(providers.Means{Root: t.TempDir(), Parts: parts})
+			p, err := providers.NewEmbedded(providers.Config{Root: t.TempDir(), Artifacts: parts})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -53,7 +53,7 @@ func TestAClusterRunsTheControllerManagerOfItsOwnVersion(t *testing.T) {
 }
 
 // A provider that is missing from a table must not fall back to another provider.
-func TestEachProviderIsMadeUnderItsOwnName(t *testing.T) {
+func TestNewReturnsNamedProvider(t *testing.T) {
 	t.Parallel()
 	parts := map[string]toolchain.Artifact{
 		"etcd": artifact("etcd", "v3.6.16", "etcd"), "kwok": artifact("kwok", "v0.8.0", "kwok"),
@@ -64,19 +64,19 @@ func TestEachProviderIsMadeUnderItsOwnName(t *testing.T) {
 		listed = append(listed, p.Name())
 	}
 	for _, name := range cluster.Providers() {
-		p, err := providers.New(name, providers.Means{Root: t.TempDir(), Parts: parts, Builder: &toolchain.Builder{}})
+		p, err := providers.New(name, providers.Config{Root: t.TempDir(), Artifacts: parts, Builder: &toolchain.Builder{}})
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		if p.Name() != name || p.Offers().String() != cluster.Offered(name).String() {
-			t.Errorf("%s is made as %s, which offers %s", name, p.Name(), p.Offers())
+		if p.Name() != name || p.Capabilities().String() != cluster.CapabilitiesOf(name).String() {
+			t.Errorf("%s is made as %s, which offers %s", name, p.Name(), p.Capabilities())
 		}
 	}
 	if strings.Join(listed, " ") != strings.Join(cluster.Providers(), " ") {
 		t.Errorf("%v can be listed, %v be made", listed, cluster.Providers())
 	}
-	if _, err := providers.New("embeded", providers.Means{}); err == nil || !strings.Contains(err.Error(), `did you mean "embedded"?`) {
+	if _, err := providers.New("embeded", providers.Config{}); err == nil || !strings.Contains(err.Error(), `did you mean "embedded"?`) {
 		t.Errorf("an unknown provider: %v", err)
 	}
 }

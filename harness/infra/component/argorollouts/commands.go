@@ -21,7 +21,7 @@ type Commands struct {
 }
 
 // NewCommands returns Commands that behave like the kubectl plugin of the given version.
-func CommandsOf(c client.Client, version string) Commands {
+func NewCommands(c client.Client, version string) Commands {
 	return Commands{Client: c, UnpauseOnFull: semver.Compare(version, "v1.9.0") >= 0}
 }
 
@@ -43,7 +43,7 @@ func (c Commands) Promote(ctx context.Context, ro *v1alpha1.Rollout) error {
 	var status map[string]any
 	next, steps := nextStep(ro)
 	switch paused := len(ro.Status.PauseConditions) > 0; {
-	case paused && ro.Status.ControllerPause && inconclusive(ro):
+	case paused && ro.Status.ControllerPause && analysisInconclusive(ro):
 		if steps {
 			status = map[string]any{"pauseConditions": nil, "controllerPause": false, "currentStepIndex": next}
 		}
@@ -57,7 +57,7 @@ func (c Commands) Promote(ctx context.Context, ro *v1alpha1.Rollout) error {
 
 // analysisInconclusive reports whether the current step's analysis was inconclusive:
 // promote/promote.go:137 (v1.8.2).
-func inconclusive(ro *v1alpha1.Rollout) bool {
+func analysisInconclusive(ro *v1alpha1.Rollout) bool {
 	run := ro.Status.Canary.CurrentStepAnalysisRunStatus
 	return ro.Spec.Strategy.Canary != nil && run != nil && run.Status == v1alpha1.AnalysisPhaseInconclusive
 }

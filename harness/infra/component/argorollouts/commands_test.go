@@ -11,26 +11,26 @@ import (
 )
 
 // patchRecorder is a fake client that records patches in order.
-type patched struct {
+type patchRecorder struct {
 	client.Client
 	sent []string
 }
 
-func (p *patched) note(part string, obj client.Object, patch client.Patch) error {
+func (p *patchRecorder) note(part string, obj client.Object, patch client.Patch) error {
 	body, err := patch.Data(obj)
 	p.sent = append(p.sent, part+" "+string(body))
 	return err
 }
 
-func (p *patched) Patch(_ context.Context, obj client.Object, patch client.Patch, _ ...client.PatchOption) error {
+func (p *patchRecorder) Patch(_ context.Context, obj client.Object, patch client.Patch, _ ...client.PatchOption) error {
 	return p.note("rollout", obj, patch)
 }
 
-func (p *patched) Status() client.SubResourceWriter { return statusOf{p: p} }
+func (p *patchRecorder) Status() client.SubResourceWriter { return statusOf{p: p} }
 
 type statusOf struct {
 	client.SubResourceWriter
-	p *patched
+	p *patchRecorder
 }
 
 func (s statusOf) Patch(_ context.Context, obj client.Object, patch client.Patch, _ ...client.SubResourcePatchOption) error {
@@ -39,7 +39,7 @@ func (s statusOf) Patch(_ context.Context, obj client.Object, patch client.Patch
 
 // The expected patches are those of the plugin's getPatches, in the order that PromoteRollout sends
 // them (promote/promote.go, v1.8.2 and v1.9.1).
-func TestCommandsSendWhatThePluginSends(t *testing.T) {
+func TestCommandsMatchKubectlPlugin(t *testing.T) {
 	t.Parallel()
 	const (
 		unpaused = `rollout {"spec":{"paused":false}}`
@@ -100,8 +100,8 @@ func TestCommandsSendWhatThePluginSends(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			p := &patched{}
-			err := tt.command(CommandsOf(p, tt.version), t.Context(), tt.rollout)
+			p := &patchRecorder{}
+			err := tt.command(NewCommands(p, tt.version), t.Context(), tt.rollout)
 			if (err != nil) != (tt.want == nil) || !slices.Equal(p.sent, tt.want) {
 				t.Errorf("error %v, sent\n%s\nwant\n%s", err, fmt.Sprint(p.sent), fmt.Sprint(tt.want))
 			}

@@ -29,9 +29,9 @@ type Config struct {
 	Kubeconfig string
 	LogDir     string
 	// LeaderElect enables leader election, so that only one of several controllers is active.
-	Elect bool
+	LeaderElect bool
 	// Instance distinguishes the log files of several controllers. Both 0 and 1 mean the first.
-	Number int
+	Instance int
 	// HealthPort and MetricsPort are free ports chosen by the caller.
 	HealthPort, MetricsPort int
 	// OnLine receives each log line as it is written.
@@ -69,10 +69,10 @@ func Start(ctx context.Context, sup *process.Supervisor, c Config) (*Controller,
 }
 
 func (c Config) logName() string {
-	if c.Number <= 1 {
+	if c.Instance <= 1 {
 		return Name + ".log"
 	}
-	return fmt.Sprintf("%s-%d.log", Name, c.Number)
+	return fmt.Sprintf("%s-%d.log", Name, c.Instance)
 }
 
 // args returns the controller's command line. Logs are JSON, which distinguishes the controller's
@@ -83,7 +83,7 @@ func (c Config) args() []string {
 		metrics = "--metricsPort"
 	}
 	return append([]string{
-		"--kubeconfig", c.Kubeconfig, fmt.Sprintf("--leader-elect=%t", c.Elect),
+		"--kubeconfig", c.Kubeconfig, fmt.Sprintf("--leader-elect=%t", c.LeaderElect),
 		"--healthzPort", strconv.Itoa(c.HealthPort), metrics, strconv.Itoa(c.MetricsPort),
 	}, commonArgs...)
 }

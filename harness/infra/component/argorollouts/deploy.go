@@ -26,7 +26,7 @@ type DeployConfig struct {
 	Namespace string
 	// WatchNamespace is the namespace whose Rollouts the controller reconciles. It is created if
 	// missing. Empty means Namespace.
-	Watch string
+	WatchNamespace string
 	// Image must be present on every node and run as a non-root user (see User). Its binary must
 	// not be patched to listen on loopback, because the kubelet probes the pod's address (see
 	// toolchain.Request.SkipEdits).
@@ -41,16 +41,16 @@ type DeployConfig struct {
 	UpstreamProbes bool
 }
 
-func (c DeployConfig) watches() string {
-	if c.Watch == "" {
+func (c DeployConfig) watchedNamespace() string {
+	if c.WatchNamespace == "" {
 		return c.Namespace
 	}
-	return c.Watch
+	return c.WatchNamespace
 }
 
 // DeployedController is an Argo Rollouts controller that runs in a pod. It is done when the pod is
 // deleted or its container restarts.
-type Deployed struct {
+type DeployedController struct {
 	// Pod is the name of the controller's pod.
 	Pod string
 	// Log identifies the controller's container, for following its log.
@@ -67,14 +67,14 @@ type Deployed struct {
 
 // Deploy runs the controller in a pod and waits until the pod is Ready and is the leader. Call
 // Install first to create the CRDs. On failure Deploy removes everything except the namespaces.
-func Deploy(ctx context.Context, c DeployConfig) (*Deployed, error) {
+func Deploy(ctx context.Context, c DeployConfig) (*DeployedController, error) {
 	client, err := incluster.New(c.REST)
 	if err != nil {
 		return nil, err
 	}
-	d := &Deployed{Client: client, config: c}
-	if err := d.roll(ctx); err != nil {
-		cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), removeTime)
+	d := &DeployedController{Client: client, config: c}
+	if err := d.applyAndWait(ctx); err != nil {
+		cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 		defer cancel()
 		return nil, errors.Join(fmt.Errorf("deploying the Argo Rollouts controller %s: %w", c.Version, err), client.Delete(cleanup, d.objects...))
 	}
@@ -82,21 +82,21 @@ func Deploy(ctx context.Context, c DeployConfig) (*Deployed, error) {
 }
 
 // cleanupTimeout limits the clean-up after a failed Deploy.
-const removeTime = 30 * time.Second
+const cleanupTimeout = 30 * time.Second
 
 // Done returns a channel that is closed when the pod fails or is no longer watched.
-func (d *Deployed) Done() <-chan struct{} { return d.watch.Done() }
+func (d *DeployedController) Done() <-chan struct{} { return d.watch.Done() }
 
 // Err returns why the pod failed, or nil if the watch was stopped deliberately.
-func (d *Deployed) Err() error { return d.watch.Err() }
+func (d *DeployedController) Err() error { return d.watch.Err() }
 
 // applyAndWait applies the manifests and waits until the new pod is Ready and is the leader.
-func (d *Deployed) roll(ctx context.Context) error {
+func (d *DeployedController) applyAndWait(ctx context.Context) error {
 	var err error
 	if d.objects, err = d.config.manifests(); err != nil {
 		return err
 	}
-	for _, ns := range slices.Compact([]string{d.config.Namespace, d.config.watches()}) {
+	for _, ns := range slices.Compact([]string{d.config.Namespace, d.config.watchedNamespace()}) {
 		if err := d.Client.EnsureNamespace(ctx, ns); err != nil {
 			return err
 		}
@@ -111,8 +111,8 @@ func (d *Deployed) roll(ctx context.Context) error {
 	if len(pods) != 1 {
 		return fmt.Errorf("deployment %s/%s has %d pods, want 1", d.config.Namespace, deployment, len(pods))
 	}
-	d.of(ctx, &pods[0])
-	if err := d.awaitLead(ctx); err != nil {
+	d.setPod(ctx, &pods[0])
+	if err := d.awaitLeadership(ctx); err != nil {
 		d.watch.Stop()
 		return err
 	}
@@ -120,7 +120,7 @@ func (d *Deployed) roll(ctx context.Context) error {
 }
 
 // setPod stores the pod's name and endpoints and starts watching it.
-func (d *Deployed) of(ctx context.Context, pod *corev1.Pod) {
+func (d *DeployedController) setPod(ctx context.Context, pod *corev1.Pod) {
 	ns := pod.Namespace
 	d.Pod = pod.Name
 	d.Log = incluster.Container{Namespace: ns, Pod: pod.Name, Name: Container}
@@ -130,18 +130,18 @@ func (d *Deployed) of(ctx context.Context, pod *corev1.Pod) {
 }
 
 // LeaseName is the name of the leader election Lease (controller/controller.go:100, v1.8.2).
-const Lock = "argo-rollouts-controller-lock"
+const LeaseName = "argo-rollouts-controller-lock"
 
 // awaitLeadership waits until the pod holds the Lease, which can be well after it is Ready. A
 // controller does not release the Lease on exit (controller/controller.go:504, v1.8.2), so its
 // successor waits 15 s for it to expire.
-func (d *Deployed) awaitLead(ctx context.Context) error {
+func (d *DeployedController) awaitLeadership(ctx context.Context) error {
 	if slices.Contains(d.config.Args, "--leader-elect=false") {
 		return nil
 	}
 	leases := d.Client.Kube.CoordinationV1().Leases(d.config.Namespace)
 	for {
-		lease, err := leases.Get(ctx, Lock, metav1.GetOptions{})
+		lease, err := leases.Get(ctx, LeaseName, metav1.GetOptions{})
 		holder := "nobody"
 		if err == nil {
 			holder = ptr.Deref(lease.Spec.HolderIdentity, holder)
@@ -167,14 +167,14 @@ const leadPoll = 100 * time.Millisecond
 // rolled back and both pods may exist; call d.Remove to clean up.
 //
 // The namespaces stay the same. Applying CRDs breaks open watches on their resources.
-func (d *Deployed) Replace(ctx context.Context, c DeployConfig, opts ...InstallOption) (*Deployed, error) {
-	c.REST, c.Namespace, c.Watch = d.config.REST, d.config.Namespace, d.config.Watch
-	next := &Deployed{Client: d.Client, config: c}
+func (d *DeployedController) Replace(ctx context.Context, c DeployConfig, opts ...InstallOption) (*DeployedController, error) {
+	c.REST, c.Namespace, c.WatchNamespace = d.config.REST, d.config.Namespace, d.config.WatchNamespace
+	next := &DeployedController{Client: d.Client, config: c}
 	if err := Install(ctx, c.REST, c.Assets, opts...); err != nil {
 		return nil, fmt.Errorf("replacing the Argo Rollouts controller %s by %s: %w", d.config.Version, c.Version, err)
 	}
 	d.watch.Stop()
-	if err := next.roll(ctx); err != nil {
+	if err := next.applyAndWait(ctx); err != nil {
 		return nil, fmt.Errorf("replacing the Argo Rollouts controller %s by %s: %w", d.config.Version, c.Version, err)
 	}
 	return next, nil
@@ -182,7 +182,7 @@ func (d *Deployed) Replace(ctx context.Context, c DeployConfig, opts ...InstallO
 
 // StopWatching stops watching the pod and leaves the controller running. Call it before deleting
 // the cluster.
-func (d *Deployed) Release() {
+func (d *DeployedController) StopWatching() {
 	if d.watch != nil {
 		d.watch.Stop()
 	}
@@ -190,8 +190,8 @@ func (d *Deployed) Release() {
 
 // Remove removes the controller and returns when its pod is gone. Namespaces and
 // CRDs stay.
-func (d *Deployed) Remove(ctx context.Context) error {
-	d.Release()
+func (d *DeployedController) Remove(ctx context.Context) error {
+	d.StopWatching()
 	if err := d.Client.Delete(ctx, d.objects...); err != nil {
 		return err
 	}
@@ -199,9 +199,9 @@ func (d *Deployed) Remove(ctx context.Context) error {
 		return fmt.Errorf("removing the Argo Rollouts controller: %w", err)
 	}
 	// Delete the Lease so that the next controller does not wait for it to expire.
-	err := d.Client.Kube.CoordinationV1().Leases(d.config.Namespace).Delete(ctx, Lock, metav1.DeleteOptions{})
+	err := d.Client.Kube.CoordinationV1().Leases(d.config.Namespace).Delete(ctx, LeaseName, metav1.DeleteOptions{})
 	if err != nil && !apierrors.IsNotFound(err) {
-		return fmt.Errorf("deleting lease %s: %w", Lock, err)
+		return fmt.Errorf("deleting lease %s: %w", LeaseName, err)
 	}
 	return nil
 }

@@ -36,13 +36,13 @@ func Install(ctx context.Context, config *rest.Config, assets string, opts ...In
 	for _, opt := range opts {
 		opt(&with)
 	}
-	objects, err := crdsOf(assets, with.istio)
+	objects, err := loadCRDs(assets, with.istio)
 	if err != nil {
 		return err
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	for _, crd := range objects {
-		undescribe(crd.Object)
+		stripDescriptions(crd.Object)
 		group.Go(func() error { return client.ApplyCRD(ctx, crd) })
 	}
 	group.Go(func() error { return client.EnsureNamespace(ctx, Namespace) })
@@ -50,7 +50,7 @@ func Install(ctx context.Context, config *rest.Config, assets string, opts ...In
 }
 
 // loadCRDs reads the controller's CRDs, and Istio's if istio is true.
-func crdsOf(assets string, istio bool) ([]*unstructured.Unstructured, error) {
+func loadCRDs(assets string, istio bool) ([]*unstructured.Unstructured, error) {
 	files, err := filepath.Glob(filepath.Join(assets, "manifests", "crds", "*.yaml"))
 	if err != nil || len(files) == 0 {
 		return nil, fmt.Errorf("no CRDs of Argo Rollouts under %s: rebuild the component", assets)
@@ -72,25 +72,25 @@ func crdsOf(assets string, istio bool) ([]*unstructured.Unstructured, error) {
 // stripDescriptions removes the descriptions from a CRD schema. Only `kubectl explain` reads them,
 // and they are two thirds of the 3 MB that the API server processes repeatedly for v1.10. A
 // property named "description" is not a string, so it is kept.
-func undescribe(node any) {
+func stripDescriptions(node any) {
 	switch node := node.(type) {
 	case map[string]any:
 		if _, text := node["description"].(string); text {
 			delete(node, "description")
 		}
 		for _, child := range node {
-			undescribe(child)
+			stripDescriptions(child)
 		}
 	case []any:
 		for _, child := range node {
-			undescribe(child)
+			stripDescriptions(child)
 		}
 	}
 }
 
 // isNeededCRD reports whether the controller uses a CRD. Of Istio's, it lists only VirtualServices
 // and DestinationRules (utils/istio/istio.go, v1.8.2).
-func wanted(crd *unstructured.Unstructured) bool {
+func isNeededCRD(crd *unstructured.Unstructured) bool {
 	group, _, _ := unstructured.NestedString(crd.Object, "spec", "group")
 	plural, _, _ := unstructured.NestedString(crd.Object, "spec", "names", "plural")
 	return group == "argoproj.io" || plural == "virtualservices" || plural == "destinationrules"
@@ -99,6 +99,6 @@ func wanted(crd *unstructured.Unstructured) bool {
 func readCRDs(file string) ([]*unstructured.Unstructured, error) {
 	objects, err := incluster.ReadManifests(file)
 	return slices.DeleteFunc(objects, func(o *unstructured.Unstructured) bool {
-		return o.GetKind() != "CustomResourceDefinition" || !wanted(o)
+		return o.GetKind() != "CustomResourceDefinition" || !isNeededCRD(o)
 	}), err
 }

@@ -58,9 +58,9 @@ func (c DeployConfig) manifests() ([]*unstructured.Unstructured, error) {
 		}
 		o.SetNamespace(c.Namespace)
 		out = append(out, o)
-		if kind := o.GetKind(); c.watches() != c.Namespace && (kind == "Role" || kind == "RoleBinding") {
+		if kind := o.GetKind(); c.watchedNamespace() != c.Namespace && (kind == "Role" || kind == "RoleBinding") {
 			there := o.DeepCopy()
-			there.SetNamespace(c.watches())
+			there.SetNamespace(c.watchedNamespace())
 			out = append(out, there)
 		}
 	}
@@ -110,8 +110,8 @@ func (c DeployConfig) patchDeployment(d *appsv1.Deployment) error {
 // to one namespace.
 func (c DeployConfig) podArgs() []string {
 	args := slices.Clone(commonArgs)
-	if c.watches() != c.Namespace {
-		args = append(args, "--namespace", c.watches())
+	if c.watchedNamespace() != c.Namespace {
+		args = append(args, "--namespace", c.watchedNamespace())
 	}
 	return append(args, c.Args...)
 }

@@ -50,7 +50,7 @@ func ofKind[T any](t *testing.T, objects []*unstructured.Unstructured, kind stri
 	return out
 }
 
-func TestTheManifestsOfEveryVersionAreMadeOurs(t *testing.T) {
+func TestManifestsOfEveryVersionArePatched(t *testing.T) {
 	t.Parallel()
 	for version, dir := range modules(t) {
 		t.Run(version, func(t *testing.T) {
@@ -107,10 +107,10 @@ func checkContainer(t *testing.T, containers []corev1.Container) {
 	}
 }
 
-func TestAControllerOfAnotherNamespaceHasItsRightsThere(t *testing.T) {
+func TestWatchedNamespaceGetsRBAC(t *testing.T) {
 	t.Parallel()
 	for version, dir := range modules(t) {
-		objects, err := DeployConfig{Namespace: "ctl", Watch: "run", Image: "x", Assets: dir, UpstreamProbes: true}.manifests()
+		objects, err := DeployConfig{Namespace: "ctl", WatchNamespace: "run", Image: "x", Assets: dir, UpstreamProbes: true}.manifests()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -138,11 +138,11 @@ func TestAControllerOfAnotherNamespaceHasItsRightsThere(t *testing.T) {
 	}
 }
 
-func TestIstiosCRDsAreLeftOutIfIstioBringsThem(t *testing.T) {
+func TestIstioCRDsCanBeSkipped(t *testing.T) {
 	t.Parallel()
 	for version, dir := range modules(t) {
 		for _, istio := range []bool{true, false} {
-			objects, err := crdsOf(dir, istio)
+			objects, err := loadCRDs(dir, istio)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -161,7 +161,7 @@ func TestIstiosCRDsAreLeftOutIfIstioBringsThem(t *testing.T) {
 	}
 }
 
-func TestManifestsThatAreNotThereAreNamed(t *testing.T) {
+func TestMissingManifestsAreNamed(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	_, err := DeployConfig{Namespace: "ctl", Assets: dir, Version: "v1.8.2"}.manifests()
@@ -186,7 +186,7 @@ func TestManifestsThatAreNotThereAreNamed(t *testing.T) {
 	}
 }
 
-func TestAProcessListensWhereItIsTold(t *testing.T) {
+func TestProcessUsesConfiguredPorts(t *testing.T) {
 	t.Parallel()
 	for version, flag := range map[string]string{"v1.7.2": "--metricsport", "v1.8.2": "--metricsport", "v1.9.2": "--metricsPort", "v1.10.1": "--metricsPort"} {
 		args := Config{Version: version, Kubeconfig: "/k", HealthPort: 1, MetricsPort: 2}.args()

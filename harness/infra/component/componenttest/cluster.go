@@ -15,10 +15,10 @@ import (
 
 // NewCluster creates a kind cluster that is removed when the test ends. It skips the test unless
 // kind tests are enabled, because each cluster takes half a minute.
-func Cluster(t *testing.T, workers int) *kind.Cluster {
+func NewCluster(t *testing.T, workers int) *kind.Cluster {
 	t.Helper()
-	tier.Kind(t)
-	provider := providers.Kind(providers.Means{Root: filepath.Join(t.TempDir(), "clusters"), Builder: &toolchain.Builder{}, NodeImage: "build", Progress: progress(t)})
+	tier.ReckonPathForKind(t)
+	provider := providers.NewKind(providers.Config{Root: filepath.Join(t.TempDir(), "clusters"), Builder: &toolchain.Builder{}, NodeImage: "build", Progress: progress(t)})
 	provider.Config.Nodes = 1 + workers
 	c, err := kind.Up(t.Context(), provider.Config)
 	if err != nil {
@@ -43,10 +43,10 @@ type Image struct {
 }
 
 // LoadImage builds a component's image and loads it into every node.
-func Load(t *testing.T, c *kind.Cluster, req toolchain.Request, user string) Image {
+func LoadImage(t *testing.T, c *kind.Cluster, req toolchain.Request, user string) Image {
 	t.Helper()
 	b := &toolchain.Builder{}
-	req.Unedited = true
+	req.SkipEdits = true
 	a, err := b.Build(t.Context(), req)
 	if err != nil {
 		t.Fatal(err)

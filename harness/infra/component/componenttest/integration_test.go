@@ -43,11 +43,11 @@ const (
 // TestComponentsInACluster shares one kind cluster among all its subtests.
 func TestComponentsInACluster(t *testing.T) {
 	began := time.Now()
-	c := Cluster(t, 0)
+	c := NewCluster(t, 0)
 	lap := func(what string) { t.Logf("%5.1f s: %s", time.Since(began).Seconds(), what) }
 	lap("cluster up")
-	istiod := Load(t, c, toolchain.Request{Component: "istiod"}, istio.User)
-	before := Load(t, c, toolchain.Request{Component: "argo-rollouts", Version: older}, argorollouts.User)
+	istiod := LoadImage(t, c, toolchain.Request{Component: "istiod"}, istio.User)
+	before := LoadImage(t, c, toolchain.Request{Component: "argo-rollouts", Version: older}, argorollouts.User)
 	lap("two images loaded")
 	mesh, err := istio.Install(t.Context(), istio.Config{REST: c.RESTConfig(), Assets: istiod.Artifact.Assets, Image: istiod.Ref, Progress: progress(t)})
 	if err != nil {
@@ -58,19 +58,19 @@ func TestComponentsInACluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	config := argorollouts.DeployConfig{
-		REST: c.RESTConfig(), Namespace: "drill-controller", Watch: "drill", Image: before.Ref, Assets: before.Artifact.Assets, Version: older,
+		REST: c.RESTConfig(), Namespace: "drill-controller", WatchNamespace: "drill", Image: before.Ref, Assets: before.Artifact.Assets, Version: older,
 	}
 	controller, err := argorollouts.Deploy(t.Context(), config)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer controller.Release()
+	defer controller.StopWatching()
 	lap("Argo Rollouts leads")
 
-	t.Run("istiod is as it was asked for", func(t *testing.T) { istiodAsAsked(t, mesh) })
+	t.Run("istiod is as it was asked for", func(t *testing.T) { checkIstiodConfig(t, mesh) })
 	t.Run("a canary goes through with its VirtualService", func(t *testing.T) { canary(t, controller) })
 	t.Run("logs are whole", func(t *testing.T) { logs(t, c, controller) })
-	t.Run("errors say why", func(t *testing.T) { errorsSayWhy(t, config) })
+	t.Run("errors say why", func(t *testing.T) { checkErrorMessages(t, config) })
 	t.Run("istiod is upgraded in place", func(t *testing.T) { upgrade(t, mesh, istiod) })
 	t.Run("the controller is replaced in place", func(t *testing.T) { replace(t, c, controller) })
 	t.Run("nothing is left", func(t *testing.T) {
@@ -101,7 +101,7 @@ func get(t *testing.T, e incluster.Endpoint) string {
 	return string(text)
 }
 
-func istiodAsAsked(t *testing.T, mesh *istio.Istio) {
+func checkIstiodConfig(t *testing.T, mesh *istio.Istio) {
 	pods, err := mesh.Pods(t.Context())
 	if err != nil || len(pods) != 1 {
 		t.Fatalf("pods %v, %v", pods, err)
@@ -185,7 +185,7 @@ func objects(t *testing.T, text string) []*unstructured.Unstructured {
 }
 
 // canary updates a Rollout and checks the sequence of canary weights.
-func canary(t *testing.T, controller *argorollouts.Deployed) {
+func canary(t *testing.T, controller *argorollouts.DeployedController) {
 	client := controller.Client
 	if err := client.Apply(t.Context(), objects(t, workload)...); err != nil {
 		t.Fatal(err)
@@ -267,7 +267,7 @@ func awaitHealthy(t *testing.T, client *incluster.Client, revision int) {
 
 // logs follows a talker pod's log over a connection that breaks repeatedly, and the controller's
 // log.
-func logs(t *testing.T, c *kind.Cluster, controller *argorollouts.Deployed) {
+func logs(t *testing.T, c *kind.Cluster, controller *argorollouts.DeployedController) {
 	if err := c.LoadImages(t.Context(), talker(t)); err != nil {
 		t.Fatal(err)
 	}
@@ -338,10 +338,10 @@ func talker(t *testing.T) string {
 		t.Fatalf("%v: %s", err, out)
 	}
 	tree := image.NewTree()
-	if err := tree.File("talker", 0o755, filepath.Join(dir, "talker")); err != nil {
+	if err := tree.AddFile("talker", 0o755, filepath.Join(dir, "talker")); err != nil {
 		t.Fatal(err)
 	}
-	layer, err := tree.Layer(filepath.Join(dir, "layer.tar"))
+	layer, err := tree.WriteLayer(filepath.Join(dir, "layer.tar"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -393,7 +393,7 @@ func (b *broken) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func errorsSayWhy(t *testing.T, config argorollouts.DeployConfig) {
+func checkErrorMessages(t *testing.T, config argorollouts.DeployConfig) {
 	for _, c := range []struct {
 		name   string
 		change func(*argorollouts.DeployConfig)
@@ -405,7 +405,7 @@ func errorsSayWhy(t *testing.T, config argorollouts.DeployConfig) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			d := config
-			d.Namespace, d.Watch = "broken", ""
+			d.Namespace, d.WatchNamespace = "broken", ""
 			c.change(&d)
 			ctx, cancel := context.WithTimeoutCause(t.Context(), c.limit, errors.New(c.limit.String()+" is not enough"))
 			defer cancel()
@@ -438,9 +438,9 @@ func upgrade(t *testing.T, mesh *istio.Istio, img Image) {
 	}
 }
 
-func replace(t *testing.T, c *kind.Cluster, controller *argorollouts.Deployed) {
-	tier.Wide.Need(t) // compiles a second release
-	after := Load(t, c, toolchain.Request{Component: "argo-rollouts", Version: newer}, argorollouts.User)
+func replace(t *testing.T, c *kind.Cluster, controller *argorollouts.DeployedController) {
+	tier.Wide.SkipUnlessEnabled(t) // compiles a second release
+	after := LoadImage(t, c, toolchain.Request{Component: "argo-rollouts", Version: newer}, argorollouts.User)
 	began := time.Now()
 	next, err := controller.Replace(t.Context(), argorollouts.DeployConfig{Image: after.Ref, Assets: after.Artifact.Assets, Version: newer}, argorollouts.WithoutIstio())
 	if err != nil {
@@ -473,7 +473,7 @@ func replace(t *testing.T, c *kind.Cluster, controller *argorollouts.Deployed) {
 }
 
 // crash deletes the controller's pod without notifying the DeployedController.
-func crash(t *testing.T, controller *argorollouts.Deployed) {
+func crash(t *testing.T, controller *argorollouts.DeployedController) {
 	t.Helper()
 	if err := controller.Client.Kube.CoreV1().Pods(controller.Log.Namespace).Delete(t.Context(), controller.Pod, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)

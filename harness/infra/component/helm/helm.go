@@ -31,16 +31,16 @@ type Releases struct {
 }
 
 // NewReleases returns a Releases for namespace. config is used by charts that call lookup.
-func In(namespace string, client *incluster.Client, config *rest.Config) *Releases {
+func NewReleases(namespace string, client *incluster.Client, config *rest.Config) *Releases {
 	return &Releases{client: client, namespace: namespace, engine: engine.New(config)}
 }
 
 // CheckNamesUnused returns an error if a release with any of the names exists.
-func (h *Releases) MustBeFree(ctx context.Context, names ...string) error {
+func (h *Releases) CheckNamesUnused(ctx context.Context, names ...string) error {
 	for _, name := range names {
 		all, err := h.history(ctx, name)
 		if err != nil {
-			return failed(ctx, name, err)
+			return releaseError(ctx, name, err)
 		}
 		if len(all) > 0 {
 			return fmt.Errorf("namespace %s has a Helm release %s already (%s)", h.namespace, name, all[len(all)-1].Info.Status)
@@ -54,7 +54,7 @@ func (h *Releases) MustBeFree(ctx context.Context, names ...string) error {
 func (h *Releases) Install(ctx context.Context, name string, c *chart.Chart, values map[string]any) error {
 	r := h.revision(name, c, values)
 	r.Version, r.Info.FirstDeployed, r.Info.Status = 1, r.Info.LastDeployed, common.StatusPendingInstall
-	return failed(ctx, name, h.deploy(ctx, r, nil))
+	return releaseError(ctx, name, h.deploy(ctx, r, nil))
 }
 
 // Upgrade creates the next revision of a release and deletes objects that are no longer in it. It
@@ -62,7 +62,7 @@ func (h *Releases) Install(ctx context.Context, name string, c *chart.Chart, val
 func (h *Releases) Upgrade(ctx context.Context, name string, c *chart.Chart, values map[string]any) error {
 	all, err := h.history(ctx, name)
 	if err != nil {
-		return failed(ctx, name, err)
+		return releaseError(ctx, name, err)
 	}
 	if len(all) == 0 {
 		return fmt.Errorf("namespace %s has no Helm release %s to upgrade", h.namespace, name)
@@ -78,7 +78,7 @@ func (h *Releases) Upgrade(ctx context.Context, name string, c *chart.Chart, val
 	r := h.revision(name, c, values)
 	r.Version, r.Info.FirstDeployed, r.Info.Status = last.Version+1, before.Info.FirstDeployed, common.StatusPendingUpgrade
 	r.Labels = last.Labels
-	return failed(ctx, name, h.deploy(ctx, r, before))
+	return releaseError(ctx, name, h.deploy(ctx, r, before))
 }
 
 func (h *Releases) revision(name string, c *chart.Chart, values map[string]any) *release.Release {
@@ -91,11 +91,11 @@ func (h *Releases) revision(name string, c *chart.Chart, values map[string]any) 
 // deploy renders revision r and replaces before, which may be nil. Like Helm, it stores the
 // revision before applying anything.
 func (h *Releases) deploy(ctx context.Context, r, before *release.Release) error {
-	able, err := h.capabilities(ctx)
+	caps, err := h.capabilities(ctx)
 	if err != nil {
 		return err
 	}
-	if err := Render(ctx, h.engine, able, r); err != nil {
+	if err := Render(ctx, h.engine, caps, r); err != nil {
 		return err
 	}
 	if err := h.create(ctx, r); err != nil {
@@ -128,7 +128,7 @@ func (h *Releases) replace(ctx context.Context, r, before *release.Release) erro
 		return err
 	}
 	return h.client.Delete(ctx, slices.DeleteFunc(old, func(o *unstructured.Unstructured) bool {
-		return kept(o) || slices.ContainsFunc(objects, func(other *unstructured.Unstructured) bool { return same(o, other) })
+		return hasKeepPolicy(o) || slices.ContainsFunc(objects, func(other *unstructured.Unstructured) bool { return sameObject(o, other) })
 	})...)
 }
 
@@ -137,16 +137,16 @@ func (h *Releases) replace(ctx context.Context, r, before *release.Release) erro
 func (h *Releases) Uninstall(ctx context.Context, name string) error {
 	all, err := h.history(ctx, name)
 	if err != nil || len(all) == 0 {
-		return failed(ctx, name, err)
+		return releaseError(ctx, name, err)
 	}
 	objects, err := h.objects(all[len(all)-1])
 	if err != nil {
-		return failed(ctx, name, err)
+		return releaseError(ctx, name, err)
 	}
-	if err := h.client.Delete(ctx, slices.DeleteFunc(objects, kept)...); err != nil {
-		return failed(ctx, name, err)
+	if err := h.client.Delete(ctx, slices.DeleteFunc(objects, hasKeepPolicy)...); err != nil {
+		return releaseError(ctx, name, err)
 	}
-	return failed(ctx, name, h.forget(ctx, all))
+	return releaseError(ctx, name, h.deleteHistory(ctx, all))
 }
 
 // objects returns a revision's objects with Helm's ownership metadata (setMetadataVisitor,
@@ -169,18 +169,18 @@ func with(in map[string]string, key, value string) map[string]string {
 }
 
 // hasKeepPolicy reports whether Helm keeps an object on uninstall (pkg/kube/resource_policy.go).
-func kept(o *unstructured.Unstructured) bool {
+func hasKeepPolicy(o *unstructured.Unstructured) bool {
 	return o.GetAnnotations()["helm.sh/resource-policy"] == "keep"
 }
 
 // sameObject reports whether a and b identify the same object, ignoring the API version.
-func same(a, b *unstructured.Unstructured) bool {
+func sameObject(a, b *unstructured.Unstructured) bool {
 	return a.GroupVersionKind().GroupKind() == b.GroupVersionKind().GroupKind() && a.GetNamespace() == b.GetNamespace() && a.GetName() == b.GetName()
 }
 
 // releaseError adds the release name to err and joins multi-line template errors into one line. If
 // ctx has ended, it returns the cause instead.
-func failed(ctx context.Context, name string, err error) error {
+func releaseError(ctx context.Context, name string, err error) error {
 	if err == nil {
 		return nil
 	}

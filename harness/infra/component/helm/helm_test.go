@@ -73,7 +73,7 @@ func TestAReleaseFromInstallToUninstall(t *testing.T) {
 	want(t, "annotations", a.GetAnnotations(), map[string]string{
 		"meta.helm.sh/release-name": "demo", "meta.helm.sh/release-namespace": "drill", "helm.sh/resource-policy": "none",
 	})
-	if err := h.MustBeFree(t.Context(), "other", "demo"); err == nil || !strings.Contains(err.Error(), "release demo already (deployed)") {
+	if err := h.CheckNamesUnused(t.Context(), "other", "demo"); err == nil || !strings.Contains(err.Error(), "release demo already (deployed)") {
 		t.Errorf("error %v", err)
 	}
 
@@ -90,12 +90,12 @@ func TestAReleaseFromInstallToUninstall(t *testing.T) {
 	if err := h.Uninstall(t.Context(), "demo"); err != nil {
 		t.Errorf("a release that is not there: %v", err)
 	}
-	if err := h.MustBeFree(t.Context(), "demo"); err != nil {
+	if err := h.CheckNamesUnused(t.Context(), "demo"); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestAFailureIsOnRecordAndTheNextUpgradeMendsIt(t *testing.T) {
+func TestUpgradeRecoversFailedRelease(t *testing.T) {
 	t.Parallel()
 	s := &server{}
 	h := s.releases(t)
@@ -116,7 +116,7 @@ func TestAFailureIsOnRecordAndTheNextUpgradeMendsIt(t *testing.T) {
 	want(t, "what is left", s.names("configmaps"), []string{"b"})
 }
 
-func TestWhatCannotBeReleasedIsRefused(t *testing.T) {
+func TestInvalidReleasesAreRejected(t *testing.T) {
 	t.Parallel()
 	hooked := demo("a")
 	hooked.Templates[0].Data = []byte("kind: Job\nmetadata: {name: a, annotations: {helm.sh/hook: pre-install}}\n")
@@ -150,7 +150,7 @@ func TestWhatCannotBeReleasedIsRefused(t *testing.T) {
 }
 
 // TestReleaseSecretMatchesHelm round-trips a Secret written by Helm v4.3.2.
-func TestARecordIsAsHelmsOwn(t *testing.T) {
+func TestReleaseSecretMatchesHelm(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("testdata/secret.json")
 	if err != nil {

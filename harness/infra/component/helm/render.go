@@ -19,16 +19,16 @@ const notes = "NOTES.txt"
 
 // Render sets r.Manifest from the chart and values, exactly as Helm does (renderResources,
 // pkg/action/action.go, v4.3.0).
-func Render(ctx context.Context, e engine.Engine, able *common.Capabilities, r *release.Release) error {
+func Render(ctx context.Context, e engine.Engine, caps *common.Capabilities, r *release.Release) error {
 	if err := chartutil.ProcessDependencies(r.Chart, r.Config); err != nil {
 		return err
 	}
-	if want := r.Chart.Metadata.KubeVersion; want != "" && !chartutil.IsCompatibleRange(want, able.KubeVersion.String()) {
-		return fmt.Errorf("its chart is for Kubernetes %s, the cluster has %s", want, able.KubeVersion.Version)
+	if want := r.Chart.Metadata.KubeVersion; want != "" && !chartutil.IsCompatibleRange(want, caps.KubeVersion.String()) {
+		return fmt.Errorf("its chart is for Kubernetes %s, the cluster has %s", want, caps.KubeVersion.Version)
 	}
 	values, err := util.ToRenderValues(r.Chart, r.Config, common.ReleaseOptions{
 		Name: r.Name, Namespace: r.Namespace, Revision: r.Version, IsInstall: r.Version == 1, IsUpgrade: r.Version > 1,
-	}, able)
+	}, caps)
 	if err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ func (s *server) releases(t *testing.T) *Releases {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return In("drill", client, config)
+	return NewReleases("drill", client, config)
 }
 
 // names lists the objects of a resource as namespace/name.
@@ -59,13 +59,13 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer s.mu.Unlock()
 	switch r.URL.Path {
 	case "/version":
-		answer(w, http.StatusOK, map[string]any{"major": "1", "minor": "37", "gitVersion": "v1.37.2"})
+		respond(w, http.StatusOK, map[string]any{"major": "1", "minor": "37", "gitVersion": "v1.37.2"})
 	case "/api":
-		answer(w, http.StatusOK, map[string]any{"kind": "APIVersions", "versions": []string{"v1"}})
+		respond(w, http.StatusOK, map[string]any{"kind": "APIVersions", "versions": []string{"v1"}})
 	case "/apis":
-		answer(w, http.StatusOK, map[string]any{"kind": "APIGroupList", "apiVersion": "v1", "groups": []any{}})
+		respond(w, http.StatusOK, map[string]any{"kind": "APIGroupList", "apiVersion": "v1", "groups": []any{}})
 	case "/api/v1":
-		answer(w, http.StatusOK, map[string]any{"kind": "APIResourceList", "groupVersion": "v1", "resources": []any{
+		respond(w, http.StatusOK, map[string]any{"kind": "APIResourceList", "groupVersion": "v1", "resources": []any{
 			map[string]any{"name": "configmaps", "kind": "ConfigMap", "namespaced": true, "verbs": []string{"patch", "delete"}},
 			map[string]any{"name": "secrets", "kind": "Secret", "namespaced": true, "verbs": []string{"list"}},
 		}})
@@ -97,10 +97,10 @@ func (s *server) object(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusNotFound, "NotFound")
 	case r.Method == http.MethodDelete:
 		delete(s.objects, at)
-		answer(w, http.StatusOK, map[string]any{"kind": "Status", "apiVersion": "v1", "status": "Success"})
+		respond(w, http.StatusOK, map[string]any{"kind": "Status", "apiVersion": "v1", "status": "Success"})
 	default:
 		s.objects[at] = body
-		answer(w, http.StatusOK, body.Object)
+		respond(w, http.StatusOK, body.Object)
 	}
 }
 
@@ -116,14 +116,14 @@ func (s *server) list(w http.ResponseWriter, r *http.Request) {
 			items = append(items, o.Object)
 		}
 	}
-	answer(w, http.StatusOK, map[string]any{"kind": "SecretList", "apiVersion": "v1", "items": items})
+	respond(w, http.StatusOK, map[string]any{"kind": "SecretList", "apiVersion": "v1", "items": items})
 }
 
 func fail(w http.ResponseWriter, code int, why string) {
-	answer(w, code, map[string]any{"kind": "Status", "apiVersion": "v1", "status": "Failure", "reason": why, "message": fmt.Sprint(code, ": ", why), "code": code})
+	respond(w, code, map[string]any{"kind": "Status", "apiVersion": "v1", "status": "Failure", "reason": why, "message": fmt.Sprint(code, ": ", why), "code": code})
 }
 
-func answer(w http.ResponseWriter, code int, body any) {
+func respond(w http.ResponseWriter, code int, body any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(code)
 	_ = json.NewEncoder(w).Encode(body)

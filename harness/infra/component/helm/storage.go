@@ -68,7 +68,7 @@ func (h *Releases) update(ctx context.Context, r *release.Release) error {
 }
 
 // deleteHistory deletes the Secrets that store the revisions.
-func (h *Releases) forget(ctx context.Context, all []*release.Release) error {
+func (h *Releases) deleteHistory(ctx context.Context, all []*release.Release) error {
 	for _, r := range all {
 		if err := h.secrets().Delete(ctx, secretName(r), metav1.DeleteOptions{}); err != nil {
 			return err

@@ -62,7 +62,7 @@ func (c *Client) Apply(ctx context.Context, objects ...*unstructured.Unstructure
 			_, err = r.Apply(ctx, o.GetName(), o, options)
 		}
 		if err != nil {
-			return fmt.Errorf("applying %s: %w", nameOf(o), ended(ctx, err))
+			return fmt.Errorf("applying %s: %w", nameOf(o), preferCause(ctx, err))
 		}
 	}
 	return nil
@@ -80,7 +80,7 @@ func (c *Client) Delete(ctx context.Context, objects ...*unstructured.Unstructur
 			err = r.Delete(ctx, o.GetName(), metav1.DeleteOptions{PropagationPolicy: &background})
 		}
 		if err != nil && !apierrors.IsNotFound(err) && !meta.IsNoMatchError(err) {
-			errs = append(errs, fmt.Errorf("deleting %s: %w", nameOf(o), ended(ctx, err)))
+			errs = append(errs, fmt.Errorf("deleting %s: %w", nameOf(o), preferCause(ctx, err)))
 		}
 	}
 	return errors.Join(errs...)
@@ -106,7 +106,7 @@ func nameOf(o *unstructured.Unstructured) string {
 }
 
 // preferCause replaces a non-nil err with the context's cause if ctx has ended.
-func ended(ctx context.Context, err error) error {
+func preferCause(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -118,7 +118,7 @@ func (c *Client) EnsureNamespace(ctx context.Context, name string) error {
 	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
 	_, err := c.Kube.CoreV1().Namespaces().Create(ctx, ns, metav1.CreateOptions{FieldManager: FieldManager})
 	if err != nil && !apierrors.IsAlreadyExists(err) {
-		return fmt.Errorf("creating namespace %s: %w", name, ended(ctx, err))
+		return fmt.Errorf("creating namespace %s: %w", name, preferCause(ctx, err))
 	}
 	return nil
 }
@@ -130,7 +130,7 @@ func (c *Client) ApplyCRD(ctx context.Context, crd *unstructured.Unstructured) e
 	// Bypass the REST mapper, because many CRDs are applied concurrently before anything else.
 	options := metav1.ApplyOptions{FieldManager: FieldManager, Force: true}
 	if _, err := c.Dynamic.Resource(crds).Apply(ctx, crd.GetName(), crd, options); err != nil {
-		return fmt.Errorf("applying CRD %s: %w", crd.GetName(), ended(ctx, err))
+		return fmt.Errorf("applying CRD %s: %w", crd.GetName(), preferCause(ctx, err))
 	}
 	return c.AwaitEstablished(ctx, crd.GetName())
 }
@@ -138,15 +138,15 @@ func (c *Client) ApplyCRD(ctx context.Context, crd *unstructured.Unstructured) e
 // AwaitEstablished waits until a CRD is established. It uses a watch, because polling a CRD of up
 // to 500 KB slows down the API server.
 func (c *Client) AwaitEstablished(ctx context.Context, crd string) error {
-	for !c.seesEstablished(ctx, crd) {
-		if cause := sleep(ctx, poll); cause != nil {
+	for !c.watchEstablished(ctx, crd) {
+		if cause := sleep(ctx, pollInterval); cause != nil {
 			return fmt.Errorf("waiting for CRD %s to be established: %w", crd, cause)
 		}
 	}
 	return nil
 }
 
-func (c *Client) seesEstablished(ctx context.Context, crd string) bool {
+func (c *Client) watchEstablished(ctx context.Context, crd string) bool {
 	w, err := c.Dynamic.Resource(crds).Watch(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + crd})
 	if err != nil {
 		return false
@@ -169,7 +169,7 @@ func established(o *unstructured.Unstructured) bool {
 }
 
 // pollInterval is how often conditions that take seconds are checked.
-const poll = 200 * time.Millisecond
+const pollInterval = 200 * time.Millisecond
 
 // sleep waits for d. If ctx ends first, it returns the cause.
 func sleep(ctx context.Context, d time.Duration) error {

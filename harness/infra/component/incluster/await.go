@@ -15,24 +15,24 @@ import (
 )
 
 // ErrCannotBecomeReady means that a pod has a permanent error, so waiting will not help.
-var ErrHopeless = errors.New("it cannot become ready")
+var ErrCannotBecomeReady = errors.New("it cannot become ready")
 
 // permanentWaitReasons are container waiting reasons that do not resolve by themselves
 // (kubelet/images/types.go, kubelet/container/sync_result.go, v1.37.2).
-var hopeless = []string{"ErrImageNeverPull", "InvalidImageName", "CreateContainerConfigError"}
+var permanentWaitReasons = []string{"ErrImageNeverPull", "InvalidImageName", "CreateContainerConfigError"}
 
 // AwaitDeployment waits until a Deployment is fully rolled out and returns its pods, sorted by
 // name. If that fails, the error explains why the pods are not ready.
 func (c *Client) AwaitDeployment(ctx context.Context, namespace, name string) ([]corev1.Pod, error) {
 	for {
-		v, err := c.look(ctx, namespace, name)
+		v, err := c.getDeploymentView(ctx, namespace, name)
 		if err == nil && rolledOut(v.deployment) && len(v.latest) == int(v.deployment.Status.Replicas) && !slices.ContainsFunc(v.latest, notReady) {
 			return v.latest, nil
 		}
-		if err == nil && slices.ContainsFunc(v.latest, isHopeless) {
-			return nil, c.explain(ctx, ErrHopeless, namespace, name)
+		if err == nil && slices.ContainsFunc(v.latest, cannotBecomeReady) {
+			return nil, c.explain(ctx, ErrCannotBecomeReady, namespace, name)
 		}
-		if err := sleep(ctx, poll); err != nil {
+		if err := sleep(ctx, pollInterval); err != nil {
 			return nil, c.explain(ctx, err, namespace, name)
 		}
 	}
@@ -52,7 +52,7 @@ func (c *Client) NodeOf(ctx context.Context, pod *corev1.Pod) (string, error) {
 		if err == nil && p.Spec.NodeName != "" {
 			return p.Spec.NodeName, nil
 		}
-		if cause := sleep(ctx, poll); cause != nil {
+		if cause := sleep(ctx, pollInterval); cause != nil {
 			return "", fmt.Errorf("the node of pod %s: %w", pod.Name, errors.Join(cause, err))
 		}
 	}
@@ -65,7 +65,7 @@ func (c *Client) AwaitNoPods(ctx context.Context, namespace, selector string) er
 		if err == nil && len(list.Items) == 0 {
 			return nil
 		}
-		if cause := sleep(ctx, poll); cause != nil {
+		if cause := sleep(ctx, pollInterval); cause != nil {
 			if err != nil {
 				return fmt.Errorf("%w: %w", cause, err)
 			}
@@ -76,7 +76,7 @@ func (c *Client) AwaitNoPods(ctx context.Context, namespace, selector string) er
 
 // deploymentView holds a Deployment and the non-terminating pods of its latest revision, sorted by
 // name.
-type view struct {
+type deploymentView struct {
 	deployment *appsv1.Deployment
 	latest     []corev1.Pod
 }
@@ -84,27 +84,27 @@ type view struct {
 // revision is the annotation that links a Deployment to its latest ReplicaSet.
 const revision = "deployment.kubernetes.io/revision"
 
-func (c *Client) look(ctx context.Context, namespace, name string) (view, error) {
+func (c *Client) getDeploymentView(ctx context.Context, namespace, name string) (deploymentView, error) {
 	d, err := c.Kube.AppsV1().Deployments(namespace).Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
-		return view{}, err
+		return deploymentView{}, err
 	}
 	of := metav1.ListOptions{LabelSelector: metav1.FormatLabelSelector(d.Spec.Selector)}
 	sets, err := c.Kube.AppsV1().ReplicaSets(namespace).List(ctx, of)
 	if err != nil {
-		return view{}, err
+		return deploymentView{}, err
 	}
 	pods, err := c.Kube.CoreV1().Pods(namespace).List(ctx, of)
 	if err != nil {
-		return view{}, err
+		return deploymentView{}, err
 	}
-	return view{d, latestOf(d, sets.Items, pods.Items)}, nil
+	return deploymentView{d, latestPods(d, sets.Items, pods.Items)}, nil
 }
 
 // latestPods returns the pods of a Deployment's latest revision. It ignores pods of an earlier
 // Deployment with the same name, and returns nil until the controller has observed the current
 // generation.
-func latestOf(d *appsv1.Deployment, sets []appsv1.ReplicaSet, pods []corev1.Pod) []corev1.Pod {
+func latestPods(d *appsv1.Deployment, sets []appsv1.ReplicaSet, pods []corev1.Pod) []corev1.Pod {
 	i := slices.IndexFunc(sets, func(s appsv1.ReplicaSet) bool {
 		return metav1.IsControlledBy(&s, d) && s.Annotations[revision] == d.Annotations[revision]
 	})
@@ -132,58 +132,58 @@ func notReady(pod corev1.Pod) bool {
 	})
 }
 
-func isHopeless(pod corev1.Pod) bool {
+func cannotBecomeReady(pod corev1.Pod) bool {
 	return slices.ContainsFunc(pod.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool {
-		return s.State.Waiting != nil && slices.Contains(hopeless, s.State.Waiting.Reason)
+		return s.State.Waiting != nil && slices.Contains(permanentWaitReasons, s.State.Waiting.Reason)
 	})
 }
 
 // explainTimeout limits the requests that collect details for an error.
-const explainTime = 5 * time.Second
+const explainTimeout = 5 * time.Second
 
 // explain adds to err why a Deployment is not ready. It works even after ctx has ended.
 func (c *Client) explain(ctx context.Context, err error, namespace, name string) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), explainTime)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), explainTimeout)
 	defer cancel()
-	v, lookErr := c.look(ctx, namespace, name)
+	v, lookErr := c.getDeploymentView(ctx, namespace, name)
 	if lookErr != nil {
 		return fmt.Errorf("%w: deployment %s/%s: %w", err, namespace, name, lookErr)
 	}
 	status := v.deployment.Status
-	said := []string{fmt.Sprintf("%d of %d pods are available", status.AvailableReplicas, status.Replicas)}
+	details := []string{fmt.Sprintf("%d of %d pods are available", status.AvailableReplicas, status.Replicas)}
 	for _, cond := range status.Conditions {
 		failed := cond.Type == appsv1.DeploymentReplicaFailure && cond.Status == corev1.ConditionTrue
 		if failed || cond.Type == appsv1.DeploymentProgressing && cond.Status == corev1.ConditionFalse {
-			said = append(said, cond.Message)
+			details = append(details, cond.Message)
 		}
 	}
 	if i := slices.IndexFunc(v.latest, notReady); i >= 0 { // one pod is enough; all share the template
-		said = append(said, c.whyNotReady(ctx, &v.latest[i]))
+		details = append(details, c.whyNotReady(ctx, &v.latest[i]))
 	}
-	return fmt.Errorf("%w: deployment %s/%s: %s", err, namespace, name, strings.Join(said, "; "))
+	return fmt.Errorf("%w: deployment %s/%s: %s", err, namespace, name, strings.Join(details, "; "))
 }
 
 // whyNotReady summarizes a pod's status, last warning event and log in one line.
 func (c *Client) whyNotReady(ctx context.Context, pod *corev1.Pod) string {
-	said := []string{"pod " + pod.Name + " is " + string(pod.Status.Phase)}
+	details := []string{"pod " + pod.Name + " is " + string(pod.Status.Phase)}
 	for _, cond := range pod.Status.Conditions {
 		if cond.Type == corev1.PodScheduled && cond.Status == corev1.ConditionFalse {
-			said = append(said, cond.Message)
+			details = append(details, cond.Message)
 		}
 	}
 	for i := range pod.Status.ContainerStatuses {
 		s := &pod.Status.ContainerStatuses[i]
-		said = append(said, containerState(s))
+		details = append(details, containerState(s))
 		at := Container{pod.Namespace, pod.Name, s.Name}
 		if tail := c.lastLines(ctx, at, s.State.Running == nil && s.LastTerminationState.Terminated != nil); tail != "" {
-			said = append(said, "its log ends: "+tail)
+			details = append(details, "its log ends: "+tail)
 		}
 	}
 	warning := c.lastWarning(ctx, pod)
-	if _, message, ok := strings.Cut(warning, ": "); ok && !strings.Contains(strings.Join(said, " "), message) {
-		said = append(said, "last warning: "+warning)
+	if _, message, ok := strings.Cut(warning, ": "); ok && !strings.Contains(strings.Join(details, " "), message) {
+		details = append(details, "last warning: "+warning)
 	}
-	return strings.Join(said, ", ")
+	return strings.Join(details, ", ")
 }
 
 // containerState describes a container's state for an error message.
@@ -196,7 +196,7 @@ func containerState(s *corev1.ContainerStatus) string {
 			out += " (" + m + ")"
 		}
 	case s.State.Terminated != nil:
-		out += " " + ending(s.State.Terminated)
+		out += " " + describeTermination(s.State.Terminated)
 	case s.State.Running != nil && !s.Ready:
 		out += " runs and is not ready"
 	default:
@@ -205,14 +205,14 @@ func containerState(s *corev1.ContainerStatus) string {
 	if s.RestartCount > 0 {
 		out += fmt.Sprintf(", restarted %d times", s.RestartCount)
 		if last := s.LastTerminationState.Terminated; last != nil {
-			out += " (last: " + ending(last) + ")"
+			out += " (last: " + describeTermination(last) + ")"
 		}
 	}
 	return out
 }
 
 // describeTermination describes a container's exit code or signal.
-func ending(t *corev1.ContainerStateTerminated) string {
+func describeTermination(t *corev1.ContainerStateTerminated) string {
 	how := fmt.Sprintf("ended with exit code %d", t.ExitCode)
 	if t.Signal != 0 {
 		how = fmt.Sprintf("was ended by signal %d", t.Signal)
@@ -232,15 +232,15 @@ const (
 )
 
 // errorLine matches a log line that reports an error.
-var wrong = regexp.MustCompile(`(?i)^(error|fatal|panic)\b|\blevel="?(error|fatal)`)
+var errorLine = regexp.MustCompile(`(?i)^(error|fatal|panic)\b|\blevel="?(error|fatal)`)
 
 // logExcerpt joins the last lines of a log into one. It prepends the last error line if that is not
 // among them.
-func telling(log string) string {
+func logExcerpt(log string) string {
 	lines := strings.FieldsFunc(log, func(r rune) bool { return r == '\n' || r == '\r' })
 	end := lines[max(0, len(lines)-tailLines):]
 	for _, line := range slices.Backward(lines) {
-		if !wrong.MatchString(line) {
+		if !errorLine.MatchString(line) {
 			continue
 		}
 		if !slices.Contains(end, line) {
@@ -259,7 +259,7 @@ func (c *Client) lastLines(ctx context.Context, of Container, previous bool) str
 		raw, err := c.Kube.CoreV1().Pods(of.Namespace).GetLogs(of.Pod, &corev1.PodLogOptions{
 			Container: of.Name, TailLines: &tail, Previous: previous,
 		}).DoRaw(ctx)
-		if text := telling(string(raw)); err == nil && text != "" && !strings.HasPrefix(text, noLog) {
+		if text := logExcerpt(string(raw)); err == nil && text != "" && !strings.HasPrefix(text, noLog) {
 			return text
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestOfALogTheLineThatSaysWhatWentWrongIsTold(t *testing.T) {
+func TestLogExcerptIncludesErrorLine(t *testing.T) {
 	t.Parallel()
 	usage := strings.Repeat("  --flag string   what it does\n", 40)
 	for name, c := range map[string]struct{ log, want string }{
@@ -16,7 +16,7 @@ func TestOfALogTheLineThatSaysWhatWentWrongIsTold(t *testing.T) {
 		"the last of two":         {"level=error msg=a\n" + `level="fatal" msg=b` + "\n1\n2\n3\n", `level="fatal" msg=b | … | 1 | 2 | 3`},
 		"a word inside of a line": {"no error here\n1\n2\n3\n", "1 | 2 | 3"},
 	} {
-		if got := telling(c.log); got != c.want {
+		if got := logExcerpt(c.log); got != c.want {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-func TestManifestsAreReadWholeAndCommentsAreNoObjects(t *testing.T) {
+func TestReadManifestsSkipsComments(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "a.yaml")
 	text := "# a head\n---\nkind: A\nmetadata: {name: one}\n---\n# nothing\n---\nkind: B\nmetadata: {name: two}\n"
@@ -85,16 +85,16 @@ func TestOnlyPodsOfTheLatestTemplateCount(t *testing.T) {
 			{ObjectMeta: metav1.ObjectMeta{Name: "a", OwnerReferences: controller("ReplicaSet", "new")}},
 		}
 	}
-	if got := latestOf(d, sets, pods()); len(got) != 2 || got[0].Name != "a" || got[1].Name != "d" {
+	if got := latestPods(d, sets, pods()); len(got) != 2 || got[0].Name != "a" || got[1].Name != "d" {
 		t.Errorf("pods %v", got)
 	}
 	d.Generation = 6
-	if got := latestOf(d, sets, pods()); len(got) != 0 {
+	if got := latestPods(d, sets, pods()); len(got) != 0 {
 		t.Errorf("pods of a change that was not seen: %v", got)
 	}
 }
 
-func TestAPodIsBrokenWhenItsProgramIsNotTheOneItWas(t *testing.T) {
+func TestFailureReason(t *testing.T) {
 	t.Parallel()
 	first := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "p", UID: "1"}, Status: corev1.PodStatus{
 		Phase: corev1.PodRunning, ContainerStatuses: []corev1.ContainerStatus{{Name: "main", RestartCount: 1}},
@@ -119,7 +119,7 @@ func TestAPodIsBrokenWhenItsProgramIsNotTheOneItWas(t *testing.T) {
 	} {
 		pod := first.DeepCopy()
 		c.change(pod)
-		if got := broken(first, pod); c.want == "" && got != "" || !strings.Contains(got, c.want) {
+		if got := failureReason(first, pod); c.want == "" && got != "" || !strings.Contains(got, c.want) {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)
 		}
 	}

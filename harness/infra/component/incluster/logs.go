@@ -23,7 +23,7 @@ const (
 	// separate goroutines, so adjacent timestamps can be slightly out of order.
 	overlap = 5 * time.Second
 	// finalReadTimeout limits reading the remainder of a log.
-	sweepTime = 5 * time.Second
+	finalReadTimeout = 5 * time.Second
 )
 
 // FollowLog calls onLine for each line of a container's log, from the beginning and in order, until
@@ -45,16 +45,16 @@ func (c *Client) FollowLog(ctx context.Context, of Container, onLine func(line s
 			return streamErr
 		}
 		if ctx.Err() != nil { // deliver the lines written so far
-			return f.sweep(ctx, false)
+			return f.readRemaining(ctx, false)
 		}
 		switch state, err := f.state(ctx); {
 		case err != nil:
 			return errors.Join(err, streamErr)
 		case state == endedCurrent, state == endedPrevious:
-			return f.sweep(ctx, state == endedPrevious)
+			return f.readRemaining(ctx, state == endedPrevious)
 		}
-		if sleep(ctx, poll) != nil {
-			return f.sweep(ctx, false)
+		if sleep(ctx, pollInterval) != nil {
+			return f.readRemaining(ctx, false)
 		}
 	}
 }
@@ -79,10 +79,10 @@ type entry struct {
 }
 
 // runState is the state of the container run whose log is followed.
-type instance int
+type runState int
 
 const (
-	running       instance = iota
+	running       runState = iota
 	endedCurrent           // exited; its log is the container's current log
 	endedPrevious          // exited; its log is the container's previous log
 	starting
@@ -105,7 +105,7 @@ func (f *follower) start(ctx context.Context) error {
 				return fmt.Errorf("pod %s has no container %s", f.of.Pod, f.of.Name)
 			}
 		}
-		if err := sleep(ctx, poll); err != nil {
+		if err := sleep(ctx, pollInterval); err != nil {
 			return fmt.Errorf("waiting for %s to start: %w", f.of, err)
 		}
 	}
@@ -127,23 +127,23 @@ func (f *follower) pod(ctx context.Context) (*corev1.Pod, error) {
 }
 
 // state returns the state of the followed run, retrying until the API server responds.
-func (f *follower) state(ctx context.Context) (instance, error) {
+func (f *follower) state(ctx context.Context) (runState, error) {
 	for {
 		pod, err := f.pod(ctx)
 		if apierrors.IsNotFound(err) || err == nil && !sameObject(pod, f.uid) {
 			return 0, fmt.Errorf("%w: pod %s is gone", ErrLogIncomplete, f.of.Pod)
 		}
 		if err == nil {
-			return instanceOf(statusOf(pod, f.of.Name), f.id)
+			return runStateOf(statusOf(pod, f.of.Name), f.id)
 		}
-		if sleep(ctx, poll) != nil {
+		if sleep(ctx, pollInterval) != nil {
 			return running, nil // the caller checks ctx
 		}
 	}
 }
 
 // runStateOf returns the state of the run with the given container ID.
-func instanceOf(s *corev1.ContainerStatus, id string) (instance, error) {
+func runStateOf(s *corev1.ContainerStatus, id string) (runState, error) {
 	switch {
 	case s == nil:
 		return starting, nil
@@ -160,15 +160,15 @@ func instanceOf(s *corev1.ContainerStatus, id string) (instance, error) {
 }
 
 // readRemaining reads the log up to its current end, even after ctx has ended.
-func (f *follower) sweep(ctx context.Context, previous bool) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), sweepTime)
+func (f *follower) readRemaining(ctx context.Context, previous bool) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finalReadTimeout)
 	defer cancel()
 	for {
 		err := f.read(ctx, previous, false)
 		if err == nil || errors.Is(err, ErrLogIncomplete) {
 			return err
 		}
-		if apierrors.IsNotFound(err) || sleep(ctx, poll) != nil {
+		if apierrors.IsNotFound(err) || sleep(ctx, pollInterval) != nil {
 			return fmt.Errorf("%w: reading the end of the log of %s: %w", ErrLogIncomplete, f.of, err)
 		}
 	}
@@ -198,7 +198,7 @@ func (f *follower) read(ctx context.Context, previous, follow bool) error {
 			if parseErr != nil {
 				return parseErr
 			}
-			if again, parseErr = f.take(e, again); parseErr != nil {
+			if again, parseErr = f.deliver(e, again); parseErr != nil {
 				return parseErr
 			}
 		}
@@ -215,7 +215,7 @@ func (f *follower) read(ctx context.Context, previous, follow bool) error {
 
 // deliver passes a new entry to onLine. again holds the entries that a resumed read must repeat
 // first; those are verified and skipped.
-func (f *follower) take(e entry, again []entry) ([]entry, error) {
+func (f *follower) deliver(e entry, again []entry) ([]entry, error) {
 	if len(again) > 0 {
 		if want := again[0]; !e.at.Equal(want.at) || e.line != want.line {
 			return nil, fmt.Errorf("%w: the log of %s goes on with %q, not with %q", ErrLogIncomplete, f.of, shorten(e.line), shorten(want.line))
@@ -260,9 +260,9 @@ func parseEntry(text string) (entry, error) {
 }
 
 func shorten(s string) string {
-	const most = 80
-	if len(s) <= most {
+	const maxLen = 80
+	if len(s) <= maxLen {
 		return s
 	}
-	return strings.ToValidUTF8(s[:most], "") + "…"
+	return strings.ToValidUTF8(s[:maxLen], "") + "…"
 }

@@ -198,7 +198,7 @@ func wantLines(t *testing.T, got []string, to int) {
 	}
 }
 
-func TestEveryLineComesOnceHoweverOftenTheStreamBreaks(t *testing.T) {
+func TestBrokenStreamsDeliverEachLineOnce(t *testing.T) {
 	t.Parallel()
 	for _, unclean := range []bool{false, true} {
 		t.Run(fmt.Sprintf("unclean=%t", unclean), func(t *testing.T) {
@@ -221,7 +221,7 @@ func TestEveryLineComesOnceHoweverOftenTheStreamBreaks(t *testing.T) {
 	}
 }
 
-func TestALineThatIsOlderThanTheOneBeforeItIsNotLostAtACut(t *testing.T) {
+func TestOutOfOrderLineSurvivesReconnect(t *testing.T) {
 	t.Parallel()
 	k, c := newKubelet(t)
 	k.breaks = []int{1}
@@ -237,7 +237,7 @@ func TestALineThatIsOlderThanTheOneBeforeItIsNotLostAtACut(t *testing.T) {
 	wantLines(t, lines(), 3)
 }
 
-func TestEqualLinesOfTheSameTimeAreSeveralLines(t *testing.T) {
+func TestIdenticalLinesAreKept(t *testing.T) {
 	t.Parallel()
 	k, c := newKubelet(t)
 	k.breaks = []int{2}
@@ -269,7 +269,7 @@ func TestTheRestOfALogIsReadWhenItsContainerRestarted(t *testing.T) {
 	wantLines(t, lines(), 50)
 }
 
-func TestWhatWasWrittenUntilTheContextEndsIsDelivered(t *testing.T) {
+func TestCancelDeliversRemainingLines(t *testing.T) {
 	t.Parallel()
 	k, c := newKubelet(t)
 	k.write(0, 10)
@@ -284,7 +284,7 @@ func TestWhatWasWrittenUntilTheContextEndsIsDelivered(t *testing.T) {
 	wantLines(t, lines(), 5000)
 }
 
-func TestWhatCannotBeKnownToBeWholeIsReported(t *testing.T) {
+func TestIncompleteLogIsReported(t *testing.T) {
 	t.Parallel()
 	for name, do := range map[string]func(k *kubelet){
 		"the pod went away":                 func(k *kubelet) { k.change(func() { k.gone = true; k.status.ContainerID = "none" }) },
@@ -314,7 +314,7 @@ func TestAContainerThatHasNotStartedIsWaitedFor(t *testing.T) {
 		k.status = corev1.ContainerStatus{Name: "main", State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{}}}
 	})
 	lines, result := collect(t.Context(), c)
-	time.Sleep(3 * poll)
+	time.Sleep(3 * pollInterval)
 	k.run("one")
 	k.write(0, 5)
 	await.Until(t, "lines", func() bool { return len(lines()) == 5 })
@@ -327,7 +327,7 @@ func TestAContainerThatHasNotStartedIsWaitedFor(t *testing.T) {
 	}
 }
 
-func TestTheKubeletsOwnMessagesAreNoLines(t *testing.T) {
+func TestKubeletMessagesAreNotLogLines(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"2026-11-30T12:00:00.123456789Z a line\n":                "a line",

@@ -53,7 +53,7 @@ func (w *PodWatch) run(ctx context.Context) {
 	defer close(w.done)
 	defer w.stop()
 	for ctx.Err() == nil {
-		err := w.look(ctx)
+		err := w.watchOnce(ctx)
 		if ctx.Err() != nil {
 			return
 		}
@@ -63,13 +63,13 @@ func (w *PodWatch) run(ctx context.Context) {
 			w.mu.Unlock()
 			return
 		}
-		_ = sleep(ctx, poll) // the API server may be unavailable
+		_ = sleep(ctx, pollInterval) // the API server may be unavailable
 	}
 }
 
 // watchOnce gets the pod and watches it until the watch closes. It returns an error only if the pod
 // failed, not for API errors.
-func (w *PodWatch) look(ctx context.Context) error {
+func (w *PodWatch) watchOnce(ctx context.Context) error {
 	pods := w.client.Kube.CoreV1().Pods(w.first.Namespace)
 	pod, err := pods.Get(ctx, w.first.Name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
@@ -105,7 +105,7 @@ func (w *PodWatch) look(ctx context.Context) error {
 
 // check returns an error if the pod has failed since the watch started.
 func (w *PodWatch) check(ctx context.Context, pod *corev1.Pod) error {
-	why := broken(w.first, pod)
+	why := failureReason(w.first, pod)
 	if why == "" {
 		return nil
 	}
@@ -115,7 +115,7 @@ func (w *PodWatch) check(ctx context.Context, pod *corev1.Pod) error {
 		if before == nil || s.State.Terminated == nil && s.RestartCount == before.RestartCount {
 			continue
 		}
-		ctx, cancel := context.WithTimeout(ctx, explainTime)
+		ctx, cancel := context.WithTimeout(ctx, explainTimeout)
 		defer cancel()
 		if tail := w.client.lastLines(ctx, Container{pod.Namespace, pod.Name, s.Name}, s.State.Terminated == nil); tail != "" {
 			why += "; its log ends: " + tail
@@ -125,7 +125,7 @@ func (w *PodWatch) check(ctx context.Context, pod *corev1.Pod) error {
 }
 
 // failureReason returns how pod has failed since the state first, or "" if it has not.
-func broken(first, pod *corev1.Pod) string {
+func failureReason(first, pod *corev1.Pod) string {
 	name := "pod " + pod.Name
 	if !sameObject(pod, first.UID) {
 		return name + " was replaced by another of its name"
@@ -135,11 +135,11 @@ func broken(first, pod *corev1.Pod) string {
 		before := statusOf(first, s.Name)
 		switch {
 		case s.State.Terminated != nil:
-			return fmt.Sprintf("container %s of %s %s", s.Name, name, ending(s.State.Terminated))
+			return fmt.Sprintf("container %s of %s %s", s.Name, name, describeTermination(s.State.Terminated))
 		case before != nil && s.RestartCount > before.RestartCount:
 			why := fmt.Sprintf("container %s of %s restarted", s.Name, name)
 			if last := s.LastTerminationState.Terminated; last != nil {
-				why += ": it " + ending(last)
+				why += ": it " + describeTermination(last)
 			}
 			return why
 		}

@@ -41,5 +41,5 @@ func loadCharts(assets string) (charts, error) {
 }
 
 func (i *Istio) releases() *helm.Releases {
-	return helm.In(i.config.Namespace, i.Client, i.config.REST)
+	return helm.NewReleases(i.config.Namespace, i.Client, i.config.REST)
 }

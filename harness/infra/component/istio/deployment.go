@@ -41,24 +41,24 @@ type DeploymentConfig struct {
 }
 
 // ManagedDeployment lets a scenario scale, restart and evict the pods of an installed istiod.
-type Deployment struct {
+type ManagedDeployment struct {
 	istio *Istio
 	cfg   DeploymentConfig
 	stop  context.CancelFunc
 	watch chan struct{} // closed when the informer has stopped
 
-	mu      sync.Mutex
-	spec    *component.Istiod // nil before Deploy
-	pods    []*pod            // existing pods, oldest first
-	taken   map[string]string
-	changed chan struct{}
-	err     error
+	mu            sync.Mutex
+	spec          *component.IstiodSpec // nil before Deploy
+	pods          []*pod                // existing pods, oldest first
+	removalMethod map[string]string
+	changed       chan struct{}
+	err           error
 }
 
 // ControlDeployment starts watching an installed istiod and returns a handle to control it. The
 // caller must call Close.
-func Hold(ctx context.Context, i *Istio, cfg DeploymentConfig) (*Deployment, error) {
-	d := &Deployment{istio: i, cfg: cfg, watch: make(chan struct{}), taken: map[string]string{}, changed: make(chan struct{})}
+func ControlDeployment(ctx context.Context, i *Istio, cfg DeploymentConfig) (*ManagedDeployment, error) {
+	d := &ManagedDeployment{istio: i, cfg: cfg, watch: make(chan struct{}), removalMethod: map[string]string{}, changed: make(chan struct{})}
 	ctx, d.stop = context.WithCancel(ctx)
 	if err := d.observe(ctx); err != nil {
 		d.stop()
@@ -68,7 +68,7 @@ func Hold(ctx context.Context, i *Istio, cfg DeploymentConfig) (*Deployment, err
 }
 
 // Close stops watching the pods. The Observer receives no further events.
-func (d *Deployment) Close(context.Context) error {
+func (d *ManagedDeployment) Close(context.Context) error {
 	d.stop()
 	<-d.watch
 	return nil
@@ -76,37 +76,37 @@ func (d *Deployment) Close(context.Context) error {
 
 // Deploy updates istiod to spec, like `helm upgrade`. It waits until all new replicas are Ready and
 // no old one remains.
-func (d *Deployment) Deploy(ctx context.Context, spec component.Istiod) error {
-	c, err := d.adopt(ctx, spec, nil)
+func (d *ManagedDeployment) Deploy(ctx context.Context, spec component.IstiodSpec) error {
+	c, err := d.setDesired(ctx, spec, nil)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, deployLimit, fmt.Errorf("istiod is not rolled out within %s", deployLimit))
+	ctx, cancel := context.WithTimeoutCause(ctx, deployTimeout, fmt.Errorf("istiod is not rolled out within %s", deployTimeout))
 	defer cancel()
 	if err := d.istio.Upgrade(ctx, c); err != nil {
 		return err
 	}
-	return d.AwaitReady(ctx, spec.Replicas, deployLimit) // wait for the informer to catch up
+	return d.AwaitReady(ctx, spec.Replicas, deployTimeout) // wait for the informer to catch up
 }
 
 // deployTimeout limits the rollout in Deploy.
-const deployLimit = 3 * time.Minute
+const deployTimeout = 3 * time.Minute
 
 // setDesired validates and stores the desired spec and returns the matching chart configuration.
-func (d *Deployment) adopt(ctx context.Context, spec component.Istiod, values map[string]any) (Config, error) {
+func (d *ManagedDeployment) setDesired(ctx context.Context, spec component.IstiodSpec, values map[string]any) (Config, error) {
 	if err := checkSpec(spec); err != nil {
 		return Config{}, err
 	}
-	c := chartOf(spec)
+	c := chartConfig(spec)
 	c.Values = values
 	if err := d.cfg.Chart(ctx, spec.Version, &c); err != nil {
 		return Config{}, err
 	}
-	switch sets := setsProcs(c.Assets); {
-	case sets && spec.OwnProcs:
+	switch sets := chartSetsGOMAXPROCS(c.Assets); {
+	case sets && spec.DefaultGOMAXPROCS:
 		return Config{}, errors.New("the chart always sets GOMAXPROCS of a pod up to Istio 1.31: leaving it to Go's runtime is for processes, and for later charts")
-	case !sets && !spec.OwnProcs:
-		c.Env[procsName] = strconv.Itoa(cpus(spec))
+	case !sets && !spec.DefaultGOMAXPROCS:
+		c.Env[gomaxprocsEnv] = strconv.Itoa(cpus(spec))
 	}
 	d.mu.Lock()
 	d.spec = &spec
@@ -114,23 +114,23 @@ func (d *Deployment) adopt(ctx context.Context, spec component.Istiod, values ma
 	return c, nil
 }
 
-const procsName = "GOMAXPROCS"
+const gomaxprocsEnv = "GOMAXPROCS"
 
 // chartSetsGOMAXPROCS reports whether the chart derives GOMAXPROCS from the CPU limit, as it does
 // up to Istio 1.31. Later charts leave it to the Go runtime, whose minimum is 2. A missing chart is
 // reported later, when it is loaded.
-func setsProcs(assets string) bool {
+func chartSetsGOMAXPROCS(assets string) bool {
 	template, err := os.ReadFile(filepath.Join(assets, "manifests", "charts", "istio-control", "istio-discovery", "templates", "deployment.yaml"))
-	return err != nil || bytes.Contains(template, []byte(procsName))
+	return err != nil || bytes.Contains(template, []byte(gomaxprocsEnv))
 }
 
 // debugAuthEnv is the variable that must be false for istiod to report its identity to proxies
 // without a certificate (pilot/pkg/xds/statusgen.go:84, 1.31).
-const tellName = "ENABLE_DEBUG_ENDPOINT_AUTH"
+const debugAuthEnv = "ENABLE_DEBUG_ENDPOINT_AUTH"
 
 // chartConfig converts spec to a chart configuration.
-func chartOf(spec component.Istiod) Config {
-	c := Config{Replicas: spec.Replicas, ConnectionAge: spec.ConnectionAge, Args: spec.Args, Env: map[string]string{tellName: "false"}}
+func chartConfig(spec component.IstiodSpec) Config {
+	c := Config{Replicas: spec.Replicas, ConnectionAge: spec.ConnectionAge, Args: spec.Args, Env: map[string]string{debugAuthEnv: "false"}}
 	limit := resource.NewQuantity(int64(cpus(spec)), resource.DecimalSI)
 	if spec.CPULimit > 0 {
 		limit = resource.NewMilliQuantity(int64(spec.CPULimit), resource.DecimalSI)
@@ -147,7 +147,7 @@ func chartOf(spec component.Istiod) Config {
 
 // Restart starts a rolling update. It upgrades the release if spec changes the pod template, and
 // otherwise does what `kubectl rollout restart` does.
-func (d *Deployment) Restart(ctx context.Context, spec component.Istiod, maxSurge int) error {
+func (d *ManagedDeployment) Restart(ctx context.Context, spec component.IstiodSpec, maxSurge int) error {
 	if maxSurge < 1 {
 		return fmt.Errorf("a surge of %d, expected 1 or more: no replica ends before another is Ready", maxSurge)
 	}
@@ -157,12 +157,12 @@ func (d *Deployment) Restart(ctx context.Context, spec component.Istiod, maxSurg
 	if before == nil {
 		return errors.New("istiod is not deployed yet")
 	}
-	c, err := d.adopt(ctx, spec, rolling(maxSurge))
+	c, err := d.setDesired(ctx, spec, rolling(maxSurge))
 	if err != nil {
 		return err
 	}
 	if !sameTemplate(*before, spec) {
-		return d.istio.Roll(ctx, c)
+		return d.istio.StartUpgrade(ctx, c)
 	}
 	return d.patch(ctx, "", map[string]any{"spec": map[string]any{
 		"replicas": spec.Replicas,
@@ -181,13 +181,13 @@ func rolling(maxSurge int) map[string]any {
 }
 
 // sameTemplate reports whether two specs produce the same pod template.
-func sameTemplate(a, b component.Istiod) bool {
+func sameTemplate(a, b component.IstiodSpec) bool {
 	return a.Version == b.Version && a.ConnectionAge == b.ConnectionAge && a.RequestLimit == b.RequestLimit && a.MemoryLimit == b.MemoryLimit &&
 		cpus(a) == cpus(b) && a.CPULimit == b.CPULimit && slices.Equal(a.Args, b.Args)
 }
 
 // Scale changes the number of replicas.
-func (d *Deployment) Scale(ctx context.Context, replicas int) error {
+func (d *ManagedDeployment) Scale(ctx context.Context, replicas int) error {
 	d.mu.Lock()
 	if d.spec != nil {
 		d.spec.Replicas = replicas
@@ -196,7 +196,7 @@ func (d *Deployment) Scale(ctx context.Context, replicas int) error {
 	return d.patch(ctx, "scale", map[string]any{"spec": map[string]any{"replicas": replicas}})
 }
 
-func (d *Deployment) patch(ctx context.Context, subresource string, patch map[string]any) error {
+func (d *ManagedDeployment) patch(ctx context.Context, subresource string, patch map[string]any) error {
 	body, err := json.Marshal(patch)
 	if err != nil {
 		return err
@@ -218,75 +218,75 @@ const fieldManager = "reckon-script"
 // Evict removes the named pods concurrently and returns those whose eviction a PodDisruptionBudget
 // refused. While the PDB's status is out of date, client-go retries every ten seconds, up to ten
 // times (rest/request.go, v0.37.2).
-func (d *Deployment) Evict(ctx context.Context, names []string, how component.Eviction) (refused []string, err error) {
-	end, ok := map[string]func(context.Context, string) error{"eviction": d.evictPod, "delete": d.deletePod, "force": d.forcePod}[how.By]
+func (d *ManagedDeployment) Evict(ctx context.Context, names []string, how component.Eviction) (refused []string, err error) {
+	end, ok := map[string]func(context.Context, string) error{"eviction": d.evictPod, "delete": d.deletePod, "force": d.forcePod}[how.Method]
 	if !ok {
-		return nil, fmt.Errorf("pods are not evicted by %q, expected eviction, delete or force", how.By)
+		return nil, fmt.Errorf("pods are not evicted by %q, expected eviction, delete or force", how.Method)
 	}
 	if there := d.Replicas(); slices.ContainsFunc(names, func(n string) bool { return !slices.Contains(there, n) }) {
 		return nil, fmt.Errorf("not all of %s are there to evict: there are %s", strings.Join(names, ", "), strings.Join(there, ", "))
 	}
-	d.mark(how.By, names...)
-	answers := make([]error, len(names))
+	d.setRemovalMethod(how.Method, names...)
+	results := make([]error, len(names))
 	var requests sync.WaitGroup
 	for i, name := range names {
-		requests.Go(func() { answers[i] = end(ctx, name) })
+		requests.Go(func() { results[i] = end(ctx, name) })
 	}
 	requests.Wait()
 	var errs []error
-	for i, answer := range answers {
+	for i, result := range results {
 		switch {
-		case apierrors.IsTooManyRequests(answer):
+		case apierrors.IsTooManyRequests(result):
 			refused = append(refused, names[i])
-		case answer != nil && !apierrors.IsNotFound(answer):
-			errs = append(errs, fmt.Errorf("evicting %s: %w", names[i], answer))
+		case result != nil && !apierrors.IsNotFound(result):
+			errs = append(errs, fmt.Errorf("evicting %s: %w", names[i], result))
 		default:
-			d.leaves(names[i])
+			d.markTerminating(names[i])
 		}
 	}
-	d.mark("", refused...)
+	d.setRemovalMethod("", refused...)
 	return refused, errors.Join(errs...)
 }
 
 // setRemovalMethod records how the pods are about to be removed.
-func (d *Deployment) mark(how string, names ...string) {
+func (d *ManagedDeployment) setRemovalMethod(how string, names ...string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, name := range names {
-		d.taken[name] = how
+		d.removalMethod[name] = how
 	}
 }
 
 // markTerminating marks a pod as terminating before the informer reports it.
-func (d *Deployment) leaves(name string) {
+func (d *ManagedDeployment) markTerminating(name string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, p := range d.pods {
 		if p.name == name {
-			p.leaving = true
+			p.terminating = true
 		}
 	}
 }
 
-func (d *Deployment) evictPod(ctx context.Context, name string) error {
+func (d *ManagedDeployment) evictPod(ctx context.Context, name string) error {
 	return d.cfg.Kube.PolicyV1().Evictions(d.istio.Namespace()).Evict(ctx, &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: d.istio.Namespace()}})
 }
 
-func (d *Deployment) deletePod(ctx context.Context, name string) error {
+func (d *ManagedDeployment) deletePod(ctx context.Context, name string) error {
 	return d.cfg.Kube.CoreV1().Pods(d.istio.Namespace()).Delete(ctx, name, metav1.DeleteOptions{})
 }
 
-func (d *Deployment) forcePod(ctx context.Context, name string) error {
+func (d *ManagedDeployment) forcePod(ctx context.Context, name string) error {
 	return d.cfg.Kube.CoreV1().Pods(d.istio.Namespace()).Delete(ctx, name, metav1.DeleteOptions{GracePeriodSeconds: new(int64)})
 }
 
 // Replicas returns the names of the non-terminating pods, oldest first.
-func (d *Deployment) Replicas() []string {
+func (d *ManagedDeployment) Replicas() []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	var out []string
 	for _, p := range d.pods {
-		if !p.leaving {
+		if !p.terminating {
 			out = append(out, p.name)
 		}
 	}
@@ -294,7 +294,7 @@ func (d *Deployment) Replicas() []string {
 }
 
 // AwaitReady waits until there are exactly replicas pods, all Ready, and no rollout is in progress.
-func (d *Deployment) AwaitReady(ctx context.Context, replicas int, limit time.Duration) error {
+func (d *ManagedDeployment) AwaitReady(ctx context.Context, replicas int, limit time.Duration) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, component.ErrNotReached)
 	defer cancel()
 	for {
@@ -324,11 +324,11 @@ func (d *Deployment) AwaitReady(ctx context.Context, replicas int, limit time.Du
 const statusInterval = 200 * time.Millisecond
 
 // count returns the number of non-terminating pods and how many of them are Ready.
-func (d *Deployment) count() (there, ready int, changed <-chan struct{}, err error) {
+func (d *ManagedDeployment) count() (there, ready int, changed <-chan struct{}, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, p := range d.pods {
-		if p.leaving {
+		if p.terminating {
 			continue
 		}
 		there++

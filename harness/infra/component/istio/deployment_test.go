@@ -32,13 +32,13 @@ import (
 const limit = time.Hour
 
 // frozenClock has a fixed Now, but its timers run in real time.
-type frozen struct{ clock.RealClock }
+type frozenClock struct{ clock.RealClock }
 
-func (frozen) Now() time.Time { return time.Unix(1_800_000_000, 0) }
+func (frozenClock) Now() time.Time { return time.Unix(1_800_000_000, 0) }
 
 // deploymentFixture is a ManagedDeployment in a fake cluster.
-type held struct {
-	*Deployment
+type deploymentFixture struct {
+	*ManagedDeployment
 	t    *testing.T
 	kube *fake.Clientset
 
@@ -47,9 +47,9 @@ type held struct {
 	failed error
 }
 
-func hold(t *testing.T, pods ...string) *held {
+func newDeploymentFixture(t *testing.T, pods ...string) *deploymentFixture {
 	t.Helper()
-	h := &held{t: t, kube: fake.NewClientset()}
+	h := &deploymentFixture{t: t, kube: fake.NewClientset()}
 	for _, name := range pods {
 		h.update(name, true, nil)
 	}
@@ -61,13 +61,13 @@ func hold(t *testing.T, pods ...string) *held {
 		t.Fatal(err)
 	}
 	var err error
-	h.Deployment, err = Hold(t.Context(), &Istio{Client: &incluster.Client{Kube: h.kube}, config: Config{Namespace: Namespace}}, DeploymentConfig{
-		Kube: h.kube, Clock: frozen{},
+	h.ManagedDeployment, err = ControlDeployment(t.Context(), &Istio{Client: &incluster.Client{Kube: h.kube}, config: Config{Namespace: Namespace}}, DeploymentConfig{
+		Kube: h.kube, Clock: frozenClock{},
 		Metrics: func(string) incluster.Endpoint { return incluster.Endpoint{} },
 		Chart:   func(context.Context, string, *Config) error { return nil },
 		Observer: Observer{
-			Now: func() time.Duration { return 0 }, Ready: func([]Endpoint) {}, Began: func(context.Context, string, incluster.Endpoint, int) {},
-			Event: h.event, Fail: func(err error) { h.mu.Lock(); defer h.mu.Unlock(); h.failed = errors.Join(h.failed, err) },
+			Now: func() time.Duration { return 0 }, OnReady: func([]Endpoint) {}, OnStart: func(context.Context, string, incluster.Endpoint, int) {},
+			OnEvent: h.event, Fail: func(err error) { h.mu.Lock(); defer h.mu.Unlock(); h.failed = errors.Join(h.failed, err) },
 		},
 	})
 	if err != nil {
@@ -81,14 +81,14 @@ func hold(t *testing.T, pods ...string) *held {
 	return h
 }
 
-func (h *held) event(e recording.Replica) {
+func (h *deploymentFixture) event(e recording.Replica) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.events = append(h.events, strings.TrimSpace(fmt.Sprint(e.Name, " ", e.Event, " ", e.How)))
 }
 
 // update creates or updates a pod.
-func (h *held) update(name string, ready bool, change func(*corev1.Pod)) {
+func (h *deploymentFixture) update(name string, ready bool, change func(*corev1.Pod)) {
 	h.t.Helper()
 	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: Namespace, UID: types.UID(name), Labels: map[string]string{"app": "istiod"}}}
 	status := corev1.ConditionFalse
@@ -112,7 +112,7 @@ func (h *held) update(name string, ready bool, change func(*corev1.Pod)) {
 func leaving(p *corev1.Pod) { p.DeletionTimestamp = new(metav1.Unix(1_800_000_000, 0)) }
 
 // awaitEvents waits until the recorded events equal want.
-func (h *held) sees(want ...string) {
+func (h *deploymentFixture) awaitEvents(want ...string) {
 	h.t.Helper()
 	await.Until(h.t, fmt.Sprintf("events %q", want), func() bool {
 		h.mu.Lock()
@@ -121,12 +121,12 @@ func (h *held) sees(want ...string) {
 	})
 }
 
-func TestTheLivesOfPodsAreTold(t *testing.T) {
+func TestPodLifecycleEvents(t *testing.T) {
 	t.Parallel()
-	h := hold(t, "a")
-	h.sees("a started", "a ready")
+	h := newDeploymentFixture(t, "a")
+	h.awaitEvents("a started", "a ready")
 	h.update("b", false, nil)
-	h.sees("a started", "a ready", "b started")
+	h.awaitEvents("a started", "a ready", "b started")
 	if got := h.Replicas(); !slices.Equal(got, []string{"a", "b"}) {
 		t.Errorf("replicas %v", got)
 	}
@@ -138,22 +138,22 @@ func TestTheLivesOfPodsAreTold(t *testing.T) {
 		t.Error(err)
 	}
 	h.update("a", true, leaving)
-	h.sees("a started", "a ready", "b started", "b ready", "a unready")
+	h.awaitEvents("a started", "a ready", "b started", "b ready", "a unready")
 	if err := h.AwaitReady(t.Context(), 1, limit); err != nil {
 		t.Error(err)
 	}
 	if err := h.kube.CoreV1().Pods(Namespace).Delete(t.Context(), "a", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	h.sees("a started", "a ready", "b started", "b ready", "a unready", "a gone")
+	h.awaitEvents("a started", "a ready", "b started", "b ready", "a unready", "a gone")
 	if h.failed != nil {
 		t.Error(h.failed)
 	}
 }
 
-func TestAPodThatIsDeletedStopsOnceAllOfItHasEnded(t *testing.T) {
+func TestPodStopsWhenAllContainersExit(t *testing.T) {
 	t.Parallel()
-	h := hold(t, "a")
+	h := newDeploymentFixture(t, "a")
 	state := func(ended ...bool) func(*corev1.Pod) {
 		return func(p *corev1.Pod) {
 			leaving(p)
@@ -169,27 +169,27 @@ func TestAPodThatIsDeletedStopsOnceAllOfItHasEnded(t *testing.T) {
 	before := []string{"a started", "a ready", "a unready"}
 	h.update("a", false, state())
 	h.update("a", false, state(true, false))
-	h.sees(before...)
+	h.awaitEvents(before...)
 	h.update("a", false, state(true, true))
-	h.sees(append(before, "a stopped")...)
+	h.awaitEvents(append(before, "a stopped")...)
 	h.update("a", true, state(true, true))
 	if err := h.kube.CoreV1().Pods(Namespace).Delete(t.Context(), "a", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	h.sees(append(before, "a stopped", "a gone")...)
+	h.awaitEvents(append(before, "a stopped", "a gone")...)
 	if h.failed != nil {
 		t.Error(h.failed)
 	}
 }
 
-func TestAPodWhoseProgramEndsByItselfFailsTheRun(t *testing.T) {
+func TestContainerExitFailsRun(t *testing.T) {
 	t.Parallel()
 	ended := corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 137, Reason: "OOMKilled"}}
-	h := hold(t)
+	h := newDeploymentFixture(t)
 	h.update("a", true, func(p *corev1.Pod) { // a restart from before the watch began
 		p.Status.ContainerStatuses = []corev1.ContainerStatus{{RestartCount: 1, LastTerminationState: ended}}
 	})
-	h.sees("a started", "a ready")
+	h.awaitEvents("a started", "a ready")
 	h.update("a", false, func(p *corev1.Pod) {
 		p.Status.ContainerStatuses = []corev1.ContainerStatus{{RestartCount: 1, State: ended}}
 	})
@@ -198,16 +198,16 @@ func TestAPodWhoseProgramEndsByItselfFailsTheRun(t *testing.T) {
 	}
 }
 
-func TestWhatABudgetRefusesStays(t *testing.T) {
+func TestEvictionRefusedByPDB(t *testing.T) {
 	t.Parallel()
-	h := hold(t, "a", "b", "c")
+	h := newDeploymentFixture(t, "a", "b", "c")
 	h.kube.PrependReactor("create", "pods/eviction", func(action clienttesting.Action) (bool, runtime.Object, error) {
 		if action.(clienttesting.CreateAction).GetObject().(*policyv1.Eviction).Name == "a" {
 			return true, nil, apierrors.NewTooManyRequests("the budget", 0)
 		}
 		return true, nil, nil
 	})
-	refused, err := h.Evict(t.Context(), []string{"a", "b"}, component.Eviction{By: "eviction"})
+	refused, err := h.Evict(t.Context(), []string{"a", "b"}, component.Eviction{Method: "eviction"})
 	if err != nil || !slices.Equal(refused, []string{"a"}) {
 		t.Errorf("refused %v, %v", refused, err)
 	}
@@ -215,13 +215,13 @@ func TestWhatABudgetRefusesStays(t *testing.T) {
 		t.Errorf("replicas %v, before the watch shows anything", got)
 	}
 	h.update("b", true, leaving)
-	h.sees("a started", "a ready", "b started", "b ready", "c started", "c ready", "b unready eviction")
+	h.awaitEvents("a started", "a ready", "b started", "b ready", "c started", "c ready", "b unready eviction")
 }
 
 func TestPodsAreDeletedWithAndWithoutGrace(t *testing.T) {
 	t.Parallel()
 	for by, want := range map[string]string{"delete": "<nil>", "force": "0"} {
-		h := hold(t, "a")
+		h := newDeploymentFixture(t, "a")
 		grace := "none asked"
 		h.kube.PrependReactor("delete", "pods", func(action clienttesting.Action) (bool, runtime.Object, error) {
 			grace = "<nil>"
@@ -230,27 +230,27 @@ func TestPodsAreDeletedWithAndWithoutGrace(t *testing.T) {
 			}
 			return false, nil, nil
 		})
-		if _, err := h.Evict(t.Context(), []string{"a"}, component.Eviction{By: by}); err != nil || grace != want {
+		if _, err := h.Evict(t.Context(), []string{"a"}, component.Eviction{Method: by}); err != nil || grace != want {
 			t.Errorf("%s: grace %s, want %s, %v", by, grace, want, err)
 		}
-		h.sees("a started", "a ready", "a unready "+by, "a gone "+by)
+		h.awaitEvents("a started", "a ready", "a unready "+by, "a gone "+by)
 	}
 }
 
-func TestWhatIsAskedOfTheDeployment(t *testing.T) {
+func TestDeploymentPatches(t *testing.T) {
 	t.Parallel()
-	spec := component.Istiod{Replicas: 3, ConnectionAge: time.Minute}
+	spec := component.IstiodSpec{Replicas: 3, ConnectionAge: time.Minute}
 	for name, c := range map[string]struct {
-		do   func(h *held) error
+		do   func(h *deploymentFixture) error
 		want string
 	}{
-		"a scale": {func(h *held) error { return h.Scale(t.Context(), 6) }, `scale {"spec":{"replicas":6}}`},
-		"a restart": {func(h *held) error { return h.Restart(t.Context(), spec, 3) },
+		"a scale": {func(h *deploymentFixture) error { return h.Scale(t.Context(), 6) }, `scale {"spec":{"replicas":6}}`},
+		"a restart": {func(h *deploymentFixture) error { return h.Restart(t.Context(), spec, 3) },
 			` {"spec":{"replicas":3,"strategy":{"rollingUpdate":{"maxSurge":3,"maxUnavailable":0}},"template":{"metadata":{"annotations":{"kubectl.kubernetes.io/restartedAt":"` +
 				time.Unix(1_800_000_000, 0).Format(time.RFC3339) + `"}}}}}`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h, before := hold(t), spec
+			h, before := newDeploymentFixture(t), spec
 			h.spec = &before
 			var got string
 			h.kube.PrependReactor("patch", "deployments", func(action clienttesting.Action) (bool, runtime.Object, error) {
@@ -269,20 +269,20 @@ func TestWhatIsAskedOfTheDeployment(t *testing.T) {
 	}
 }
 
-func TestWhatPodsCannotDoIsRefused(t *testing.T) {
+func TestUnsupportedPodOperations(t *testing.T) {
 	t.Parallel()
-	h := hold(t, "a")
-	h.sees("a started", "a ready")
+	h := newDeploymentFixture(t, "a")
+	h.awaitEvents("a started", "a ready")
 	ctx := t.Context()
 	for name, c := range map[string]struct {
 		do   func() error
 		want string
 	}{
-		"a signal":                {func() error { _, err := h.Evict(ctx, []string{"a"}, component.Eviction{By: "SIGKILL"}); return err }, "eviction, delete or force"},
-		"one that is not there":   {func() error { _, err := h.Evict(ctx, []string{"x"}, component.Eviction{By: "force"}); return err }, "there are a"},
-		"a restart before any":    {func() error { return h.Restart(ctx, component.Istiod{Replicas: 1}, 1) }, "not deployed yet"},
-		"a restart without surge": {func() error { return h.Restart(ctx, component.Istiod{Replicas: 1}, 0) }, "surge of 0"},
-		"Go's own GOMAXPROCS":     {func() error { return h.Deploy(ctx, component.Istiod{Replicas: 1, OwnProcs: true}) }, "always sets GOMAXPROCS"},
+		"a signal":                {func() error { _, err := h.Evict(ctx, []string{"a"}, component.Eviction{Method: "SIGKILL"}); return err }, "eviction, delete or force"},
+		"one that is not there":   {func() error { _, err := h.Evict(ctx, []string{"x"}, component.Eviction{Method: "force"}); return err }, "there are a"},
+		"a restart before any":    {func() error { return h.Restart(ctx, component.IstiodSpec{Replicas: 1}, 1) }, "not deployed yet"},
+		"a restart without surge": {func() error { return h.Restart(ctx, component.IstiodSpec{Replicas: 1}, 0) }, "surge of 0"},
+		"Go's own GOMAXPROCS":     {func() error { return h.Deploy(ctx, component.IstiodSpec{Replicas: 1, DefaultGOMAXPROCS: true}) }, "always sets GOMAXPROCS"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if err := c.do(); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -292,11 +292,11 @@ func TestWhatPodsCannotDoIsRefused(t *testing.T) {
 	}
 }
 
-func TestTheChartHasWhatTheSpecSays(t *testing.T) {
+func TestChartMatchesSpec(t *testing.T) {
 	t.Parallel()
 	assets := sources(t)[0]
-	deploymentOf := func(t *testing.T, spec component.Istiod, values map[string]any) appsv1.Deployment {
-		c := chartOf(spec)
+	deploymentOf := func(t *testing.T, spec component.IstiodSpec, values map[string]any) appsv1.Deployment {
+		c := chartConfig(spec)
 		c.Image, c.Values = "a/b:c", values
 		var d appsv1.Deployment
 		for _, o := range rendered(t, assets, c) {
@@ -309,7 +309,7 @@ func TestTheChartHasWhatTheSpecSays(t *testing.T) {
 		}
 		return d
 	}
-	d := deploymentOf(t, component.Istiod{Replicas: 4, ConnectionAge: time.Minute, RequestLimit: 2.5, CPUs: 2, MemoryLimit: 1 << 30, Args: []string{"--shutdownDuration=1s"}}, rolling(3))
+	d := deploymentOf(t, component.IstiodSpec{Replicas: 4, ConnectionAge: time.Minute, RequestLimit: 2.5, CPUs: 2, MemoryLimit: 1 << 30, Args: []string{"--shutdownDuration=1s"}}, rolling(3))
 	if roll := d.Spec.Strategy.RollingUpdate; *d.Spec.Replicas != 4 || roll.MaxSurge.String() != "3" || roll.MaxUnavailable.String() != "0" {
 		t.Errorf("replicas %d, rolled by %+v", *d.Spec.Replicas, roll)
 	}
@@ -317,16 +317,16 @@ func TestTheChartHasWhatTheSpecSays(t *testing.T) {
 	if c.Resources.Limits.Cpu().String() != "2" || c.Resources.Limits.Memory().String() != "1Gi" || !strings.Contains(strings.Join(c.Args, " "), "--keepaliveMaxServerConnectionAge 1m0s") || !slices.Contains(c.Args, "--shutdownDuration=1s") {
 		t.Errorf("limits %v, args %q", c.Resources.Limits, c.Args)
 	}
-	for _, want := range []string{"PILOT_MAX_REQUESTS_PER_SECOND 2.5", tellName + " false", "GOMAXPROCS limits.cpu"} {
+	for _, want := range []string{"PILOT_MAX_REQUESTS_PER_SECOND 2.5", debugAuthEnv + " false", "GOMAXPROCS limits.cpu"} {
 		if !slices.ContainsFunc(c.Env, func(e corev1.EnvVar) bool { return want == e.Name+" "+valueOf(e) }) {
 			t.Errorf("no variable %s among %v", want, c.Env)
 		}
 	}
-	limited := deploymentOf(t, component.Istiod{Replicas: 1, CPULimit: 600}, nil).Spec.Template.Spec.Containers[0]
+	limited := deploymentOf(t, component.IstiodSpec{Replicas: 1, CPULimit: 600}, nil).Spec.Template.Spec.Containers[0]
 	if got := limited.Resources.Limits.Cpu().String(); got != "600m" {
 		t.Errorf("a limit of 600m is %s", got)
 	}
-	own := deploymentOf(t, component.Istiod{Replicas: 1}, nil).Spec.Template.Spec.Containers[0]
+	own := deploymentOf(t, component.IstiodSpec{Replicas: 1}, nil).Spec.Template.Spec.Containers[0]
 	if own.Resources.Limits.Cpu().String() != "1" || !own.Resources.Limits.Memory().IsZero() || slices.ContainsFunc(own.Env, func(e corev1.EnvVar) bool { return e.Name == requestLimit }) {
 		t.Errorf("istiod's own: limits %v, env %v", own.Resources.Limits, own.Env)
 	}

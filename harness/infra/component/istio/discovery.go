@@ -53,7 +53,7 @@ func loopback(port int) string { return "127.0.0.1:" + strconv.Itoa(port) }
 // command returns the process spec for a replica. It disables features that drills do not use: the
 // CA, injector, webhooks and gateways, and TLS, which needs the CA (pilot/pkg/bootstrap/server.go,
 // 1.31). A unique POD_NAME makes each replica a separate leader election candidate.
-func (p *Processes) command(name string, at ports) process.Spec {
+func (p *ProcessSet) command(name string, at ports) process.Spec {
 	args := []string{
 		"discovery", "--kubeconfig=" + p.cfg.Kubeconfig, "--meshConfig=" + filepath.Join(p.cfg.Dir, meshFile), "--namespace=" + Namespace,
 		"--httpAddr=" + loopback(at.http), "--grpcAddr=" + loopback(at.xds), "--monitoringAddr=" + loopback(at.metrics),
@@ -69,7 +69,7 @@ func (p *Processes) command(name string, at ports) process.Spec {
 		"PILOT_ENABLE_GATEWAY_API=false", "PILOT_ENABLE_ANALYSIS=false", "PILOT_ENABLE_IP_AUTOALLOCATE=false", "PILOT_ENABLE_NODE_UNTAINT_CONTROLLERS=false",
 		"PILOT_ENABLE_WORKLOAD_ENTRY_AUTOREGISTRATION=false", "PILOT_ENABLE_WORKLOAD_ENTRY_HEALTHCHECKS=false",
 	}
-	if !p.spec.OwnProcs {
+	if !p.spec.DefaultGOMAXPROCS {
 		env = append(env, "GOMAXPROCS="+strconv.Itoa(cpus(p.spec)))
 	}
 	env = append(append(env, limitEnv(p.spec)...), memoryEnv(p.spec)...)
@@ -80,7 +80,7 @@ func (p *Processes) command(name string, at ports) process.Spec {
 }
 
 // cpus returns GOMAXPROCS for spec. Charts up to Istio 1.31 set it to the CPU limit, rounded up.
-func cpus(spec component.Istiod) int {
+func cpus(spec component.IstiodSpec) int {
 	if spec.CPULimit > 0 {
 		return cpumodel.Limit(spec.CPULimit).ChartProcs()
 	}
@@ -90,7 +90,7 @@ func cpus(spec component.Istiod) int {
 // requestLimit is the variable that limits the rate of new xDS streams.
 const requestLimit = "PILOT_MAX_REQUESTS_PER_SECOND"
 
-func limitEnv(spec component.Istiod) []string {
+func limitEnv(spec component.IstiodSpec) []string {
 	if spec.RequestLimit == 0 {
 		return nil
 	}
@@ -99,7 +99,7 @@ func limitEnv(spec component.Istiod) []string {
 
 // memoryEnv sets GOMEMLIMIT to 90 % of the memory limit, as istiod does in a pod through
 // automemlimit (pilot/cmd/pilot-discovery/main.go:21, 1.31; automemlimit v0.7.5, memlimit.go:20).
-func memoryEnv(spec component.Istiod) []string {
+func memoryEnv(spec component.IstiodSpec) []string {
 	if spec.MemoryLimit == 0 {
 		return nil
 	}
@@ -108,7 +108,7 @@ func memoryEnv(spec component.Istiod) []string {
 
 func number(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
 
-func (p *Processes) writeMesh() error {
+func (p *ProcessSet) writeMesh() error {
 	if err := os.WriteFile(filepath.Join(p.cfg.Dir, meshFile), []byte(mesh), 0o600); err != nil {
 		return fmt.Errorf("istiod's mesh configuration: %w", err)
 	}
@@ -116,7 +116,7 @@ func (p *Processes) writeMesh() error {
 }
 
 // checkSpec rejects values that istiod would misinterpret.
-func checkSpec(spec component.Istiod) error {
+func checkSpec(spec component.IstiodSpec) error {
 	switch {
 	case spec.Replicas < 1:
 		return fmt.Errorf("%d replicas of istiod, expected 1 or more", spec.Replicas)

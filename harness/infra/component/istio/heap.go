@@ -22,8 +22,8 @@ const heapPage = "/debug/pprof/heap?gc=1&debug=1"
 // second.
 const collections = 2
 
-// Collect forces a garbage collection in a replica and reports its live heap to Observer.OnSample.
-func (p *Processes) Collect(ctx context.Context, name, at string) error {
+// CollectGarbage forces a garbage collection in a replica and reports its live heap to Observer.OnSample.
+func (p *ProcessSet) CollectGarbage(ctx context.Context, name, at string) error {
 	p.mu.Lock()
 	found, err := p.find([]string{name})
 	p.mu.Unlock()
@@ -38,11 +38,11 @@ func (p *Processes) Collect(ctx context.Context, name, at string) error {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.cfg.Sampled(recording.Sample{Series: recording.LiveHeap, Labels: map[string]string{"replica": name, "at": at}, Value: live})
+	p.cfg.OnSample(recording.Sample{Series: recording.LiveHeap, Labels: map[string]string{"replica": name, "at": at}, Value: live})
 	return nil
 }
 
-func (p *Processes) liveHeap(ctx context.Context, address string) (bytes float64, err error) {
+func (p *ProcessSet) liveHeap(ctx context.Context, address string) (bytes float64, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+heapPage, nil)
 	if err != nil {
 		return 0, err
@@ -81,7 +81,9 @@ func heapAlloc(profile io.Reader) (bytes float64, err error) {
 }
 
 // errHeapUnavailable explains why a pod's live heap cannot be read.
-var errNotAsked = errors.New("only istiods that are processes can be asked for their live heap: what comes to a pod through the API server is not from its own machine")
+var errHeapUnavailable = errors.New("only istiods that are processes can be asked for their live heap: what comes to a pod through the API server is not from its own machine")
 
-// Collect returns an error, because only istiod processes expose their heap.
-func (d *Deployment) Collect(context.Context, string, string) error { return errNotAsked }
+// CollectGarbage returns an error, because only istiod processes expose their heap.
+func (d *ManagedDeployment) CollectGarbage(context.Context, string, string) error {
+	return errHeapUnavailable
+}

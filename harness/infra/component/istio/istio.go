@@ -106,13 +106,13 @@ func Install(ctx context.Context, c Config) (*Istio, error) {
 	if !began { // any existing release belongs to the user
 		return nil, err
 	}
-	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), removeTime)
+	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	return nil, errors.Join(err, i.remove(cleanup)) // does not wait 30 s for the pods to terminate
 }
 
 // cleanupTimeout limits the clean-up after a failed Install.
-const removeTime = 30 * time.Second
+const cleanupTimeout = 30 * time.Second
 
 // Installed returns a handle to an existing installation in c.Namespace, without checking it.
 func Installed(c Config) (*Istio, error) { return newIstio(c) }
@@ -133,7 +133,7 @@ func (i *Istio) install(ctx context.Context) (began bool, err error) {
 		return false, err
 	}
 	releases := i.releases()
-	if err := releases.MustBeFree(ctx, releaseBase, releaseIstiod); err != nil {
+	if err := releases.CheckNamesUnused(ctx, releaseBase, releaseIstiod); err != nil {
 		return false, err
 	}
 	if err := i.Client.EnsureNamespace(ctx, i.config.Namespace); err != nil {
@@ -164,7 +164,7 @@ func (i *Istio) Upgrade(ctx context.Context, c Config) error {
 }
 
 // StartUpgrade is like Upgrade but does not wait for the rollout.
-func (i *Istio) Roll(ctx context.Context, c Config) error {
+func (i *Istio) StartUpgrade(ctx context.Context, c Config) error {
 	if _, err := i.upgrade(ctx, c); err != nil {
 		return fmt.Errorf("upgrading Istio: %w", err)
 	}

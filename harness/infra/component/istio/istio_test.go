@@ -68,7 +68,7 @@ func rendered(t *testing.T, assets string, c Config) []*unstructured.Unstructure
 }
 
 // fullConfig returns a Config with every chart option set.
-func configured() Config {
+func fullConfig() Config {
 	return Config{
 		Image: "localhost/reckon/istiod:x", Replicas: 3, ConnectionAge: time.Minute, Args: []string{"--shutdownDuration=1s"},
 		Env:       map[string]string{"PILOT_MAX_REQUESTS_PER_SECOND": "1000", "INJECT_ENABLED": "true"},
@@ -79,7 +79,7 @@ func configured() Config {
 
 // TestManifestsMatchHelm compares the manifests with stored digests of Helm's output for the same
 // charts and values (action.Install of v4.3.2, client-side dry run).
-func TestManifestsAreHelmsToTheLetter(t *testing.T) {
+func TestManifestsMatchHelm(t *testing.T) {
 	t.Parallel()
 	helms, err := os.ReadFile("testdata/manifests.sha256")
 	if err != nil {
@@ -99,7 +99,7 @@ func TestManifestsAreHelmsToTheLetter(t *testing.T) {
 		for of, text := range map[string]string{
 			"base":  manifest(t, releaseBase, all.base, baseValues()),
 			"plain": manifest(t, releaseIstiod, all.istiod, Config{Image: "localhost/reckon/istiod:x"}.complete().values()),
-			"rich":  manifest(t, releaseIstiod, all.istiod, configured().complete().values()),
+			"rich":  manifest(t, releaseIstiod, all.istiod, fullConfig().complete().values()),
 		} {
 			if line := fmt.Sprintf("%x  %s %s\n", sha256.Sum256([]byte(text)), version, of); !strings.Contains(string(helms), line) {
 				t.Errorf("not what Helm makes: %s", line)
@@ -111,12 +111,12 @@ func TestManifestsAreHelmsToTheLetter(t *testing.T) {
 	}
 }
 
-func TestTheChartsMakeOfOurValuesWhatIsMeant(t *testing.T) {
+func TestChartValuesTakeEffect(t *testing.T) {
 	t.Parallel()
 	for _, dir := range sources(t) {
 		t.Run(filepath.Base(dir), func(t *testing.T) {
 			t.Parallel()
-			objects := rendered(t, dir, configured())
+			objects := rendered(t, dir, fullConfig())
 			kinds := map[string]int{}
 			var d appsv1.Deployment
 			for _, o := range objects {
@@ -170,7 +170,7 @@ func checkIstiod(t *testing.T, d *appsv1.Deployment) {
 	}
 }
 
-func TestUpstreamsOwnPaceIsKeptUnlessAsked(t *testing.T) {
+func TestUpstreamDefaultsAreKept(t *testing.T) {
 	t.Parallel()
 	for _, dir := range sources(t)[:1] {
 		for _, o := range rendered(t, dir, Config{Image: "localhost/reckon/istiod:x"}) {
@@ -188,7 +188,7 @@ func TestUpstreamsOwnPaceIsKeptUnlessAsked(t *testing.T) {
 	}
 }
 
-func TestValuesAreMergedAndOursAreNotChanged(t *testing.T) {
+func TestMergeDoesNotModifyInputs(t *testing.T) {
 	t.Parallel()
 	base := map[string]any{"a": map[string]any{"b": 1, "c": 2}, "d": []any{1}}
 	over := map[string]any{"a": map[string]any{"b": 3}, "d": []any{2}, "e": nil}
@@ -211,7 +211,7 @@ func TestAssetsWithoutChartsAreNamed(t *testing.T) {
 }
 
 // The fake API server never responds.
-func TestACancelledContextEndsWhatHelmHasUnderWay(t *testing.T) {
+func TestCancelStopsHelmOperation(t *testing.T) {
 	t.Parallel()
 	hang := make(chan struct{})
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

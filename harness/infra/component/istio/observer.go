@@ -15,18 +15,18 @@ type Observer struct {
 	// Now returns the time elapsed since the recording's base time.
 	Now func() time.Duration
 	// OnEvent is called for each lifecycle event of a replica.
-	Event func(recording.Replica)
+	OnEvent func(recording.Replica)
 	// OnReady is called with the replicas that accept new connections, oldest first, whenever they
 	// change. A replica leaves the list before it is terminated.
-	Ready func([]Endpoint)
+	OnReady func([]Endpoint)
 	// OnStart is called when a replica starts. pid is 0 unless it is a local process. ctx ends when
 	// its metrics are no longer available.
-	Began func(ctx context.Context, replica string, metrics incluster.Endpoint, pid int)
+	OnStart func(ctx context.Context, replica string, metrics incluster.Endpoint, pid int)
 	// OnCPULimit is called when a process with a CPU limit starts. read returns its cgroup
 	// counters. ctx is the same as for OnStart.
-	Limited func(ctx context.Context, replica string, read func() (cgroup.Stat, error))
+	OnCPULimit func(ctx context.Context, replica string, read func() (cgroup.Stat, error))
 	// OnSample is called with each measurement that the scenario requested.
-	Sampled func(recording.Sample)
+	OnSample func(recording.Sample)
 	// Fail aborts the run because a replica exited unexpectedly or did not become Ready.
 	Fail func(error)
 }

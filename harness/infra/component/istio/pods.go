@@ -18,17 +18,17 @@ import (
 
 // pod is the tracked state of an existing istiod pod.
 type pod struct {
-	uid      types.UID
-	name     string
-	unwatch  context.CancelFunc
-	restarts int32 // restart count when first observed
-	ready    bool  // Ready and without a deletion timestamp
-	leaving  bool  // deletion was requested or observed
-	stopped  bool  // all containers have exited
+	uid         types.UID
+	name        string
+	unwatch     context.CancelFunc
+	restarts    int32 // restart count when first observed
+	ready       bool  // Ready and without a deletion timestamp
+	terminating bool  // deletion was requested or observed
+	stopped     bool  // all containers have exited
 }
 
 // observe watches istiod's pods until ctx ends. It returns once the informer has synced.
-func (d *Deployment) observe(ctx context.Context) error {
+func (d *ManagedDeployment) observe(ctx context.Context) error {
 	pods := d.istio.Client.Kube.CoreV1().Pods(d.istio.Namespace())
 	source := cache.ToListWatcherWithWatchListSemantics(&cache.ListWatch{
 		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
@@ -42,9 +42,9 @@ func (d *Deployment) observe(ctx context.Context) error {
 	}, d.istio.Client.Kube)
 	informer := cache.NewSharedInformer(source, &corev1.Pod{}, 0)
 	handler, err := informer.AddEventHandler(cache.ResourceEventHandlerFuncs{
-		AddFunc:    func(o any) { d.see(ctx, o.(*corev1.Pod)) },
-		UpdateFunc: func(_, o any) { d.see(ctx, o.(*corev1.Pod)) },
-		DeleteFunc: func(o any) { d.gone(o) },
+		AddFunc:    func(o any) { d.onPodUpdate(ctx, o.(*corev1.Pod)) },
+		UpdateFunc: func(_, o any) { d.onPodUpdate(ctx, o.(*corev1.Pod)) },
+		DeleteFunc: func(o any) { d.onPodDelete(o) },
 	})
 	if err != nil {
 		return err
@@ -60,7 +60,7 @@ func (d *Deployment) observe(ctx context.Context) error {
 }
 
 // onPodUpdate records events for an added or updated pod.
-func (d *Deployment) see(ctx context.Context, now *corev1.Pod) {
+func (d *ManagedDeployment) onPodUpdate(ctx context.Context, now *corev1.Pod) {
 	at := d.cfg.Now()
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -70,13 +70,13 @@ func (d *Deployment) see(ctx context.Context, now *corev1.Pod) {
 		i = len(d.pods)
 		d.pods = append(d.pods, &pod{uid: now.UID, name: now.Name, unwatch: cancel, restarts: restartsOf(now)})
 		d.event(now.Name, recording.ReplicaStarted, int64(at))
-		d.cfg.Began(watching, now.Name, d.cfg.Metrics(now.Name), 0)
+		d.cfg.OnStart(watching, now.Name, d.cfg.Metrics(now.Name), 0)
 	}
 	p := d.pods[i]
 	ready := now.DeletionTimestamp == nil && isReady(now)
-	p.leaving = p.leaving || now.DeletionTimestamp != nil
-	if !p.leaving && (restartsOf(now) > p.restarts || now.Status.Phase == corev1.PodFailed) {
-		d.fail(fmt.Errorf("replica %s of istiod ended by itself: %s", now.Name, ending(now)))
+	p.terminating = p.terminating || now.DeletionTimestamp != nil
+	if !p.terminating && (restartsOf(now) > p.restarts || now.Status.Phase == corev1.PodFailed) {
+		d.fail(fmt.Errorf("replica %s of istiod ended by itself: %s", now.Name, describeExit(now)))
 	}
 	if ready != p.ready {
 		p.ready = ready
@@ -86,7 +86,7 @@ func (d *Deployment) see(ctx context.Context, now *corev1.Pod) {
 		}
 		d.event(now.Name, what, int64(at))
 	}
-	if !p.stopped && p.leaving && hasEnded(now) {
+	if !p.stopped && p.terminating && hasEnded(now) {
 		p.stopped = true
 		d.event(now.Name, recording.ReplicaStopped, int64(at))
 	}
@@ -94,7 +94,7 @@ func (d *Deployment) see(ctx context.Context, now *corev1.Pod) {
 }
 
 // onPodDelete records events for a deleted pod.
-func (d *Deployment) gone(o any) {
+func (d *ManagedDeployment) onPodDelete(o any) {
 	if last, ok := o.(cache.DeletedFinalStateUnknown); ok {
 		o = last.Obj
 	}
@@ -146,7 +146,7 @@ func restartsOf(p *corev1.Pod) (n int32) {
 }
 
 // describeExit describes how a pod's container exited.
-func ending(p *corev1.Pod) string {
+func describeExit(p *corev1.Pod) string {
 	for _, s := range p.Status.ContainerStatuses {
 		for _, t := range []*corev1.ContainerStateTerminated{s.State.Terminated, s.LastTerminationState.Terminated} {
 			if t != nil {
@@ -157,25 +157,25 @@ func ending(p *corev1.Pod) string {
 	return fmt.Sprintf("it is %s: %s", p.Status.Phase, p.Status.Message)
 }
 
-func (d *Deployment) event(name string, what recording.ReplicaEvent, at int64) {
-	d.cfg.Event(recording.Replica{Name: name, Event: what, AtNS: at, How: d.taken[name]})
+func (d *ManagedDeployment) event(name string, what recording.ReplicaEvent, at int64) {
+	d.cfg.OnEvent(recording.Replica{Name: name, Event: what, AtNS: at, How: d.removalMethod[name]})
 }
 
 // publish reports the ready endpoints and wakes waiters. The caller holds d.mu.
-func (d *Deployment) publish() {
+func (d *ManagedDeployment) publish() {
 	var ready []Endpoint
 	for _, p := range d.pods {
 		if p.ready {
 			ready = append(ready, Endpoint{Name: p.name})
 		}
 	}
-	d.cfg.Ready(ready)
+	d.cfg.OnReady(ready)
 	close(d.changed)
 	d.changed = make(chan struct{})
 }
 
 // fail aborts the run on the first error. The caller holds d.mu.
-func (d *Deployment) fail(err error) {
+func (d *ManagedDeployment) fail(err error) {
 	if d.err == nil {
 		d.err = err
 		d.cfg.Fail(err)

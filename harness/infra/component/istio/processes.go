@@ -29,7 +29,7 @@ const (
 	failureThreshold = 3
 	// readyTimeout limits a replica's startup. It takes one second on an idle machine, and ten when
 	// twenty replicas start together on two cores.
-	readyLimit = 90 * time.Second
+	readyTimeout = 90 * time.Second
 	// terminationGrace matches the default termination grace period of pods.
 	terminationGrace = 30 * time.Second
 	// failureLines is the number of log lines quoted in an error about a replica.
@@ -61,41 +61,41 @@ type ProcessConfig struct {
 
 // ProcessSet runs istiod replicas as local processes and maintains their number, like a Deployment.
 // Replicas are named istiod-0, istiod-1 and so on. Names are never reused.
-type Processes struct {
+type ProcessSet struct {
 	cfg   ProcessConfig
 	ctx   context.Context // for background tasks; canceled by Close
 	stop  context.CancelFunc
 	tasks sync.WaitGroup
 	http  *http.Client
 
-	mu         sync.Mutex
-	closed     bool
-	spec       component.Istiod
-	binary     string
-	generation int // incremented for each new spec
-	surge      int // maxSurge while older generations remain
-	next       int
-	replicas   []*replica // replicas that have not exited, oldest first
-	awaited    int        // replacements waiting for their delay
-	changed    chan struct{}
-	err        error
+	mu                  sync.Mutex
+	closed              bool
+	spec                component.IstiodSpec
+	binary              string
+	generation          int // incremented for each new spec
+	surge               int // maxSurge while older generations remain
+	next                int
+	replicas            []*replica // replicas that have not exited, oldest first
+	pendingReplacements int        // replacements waiting for their delay
+	changed             chan struct{}
+	err                 error
 }
 
 // replica is an istiod process that has not exited.
 type replica struct {
-	name       string
-	address    string
-	metrics    string // HOST:PORT
-	generation int
-	process    *process.Process
-	unwatch    context.CancelFunc
-	group      *cgroup.Group // nil without a CPU limit
-	ready      bool
-	how        string // empty until removal is requested
+	name          string
+	address       string
+	metrics       string // HOST:PORT
+	generation    int
+	process       *process.Process
+	unwatch       context.CancelFunc
+	group         *cgroup.Group // nil without a CPU limit
+	ready         bool
+	removalMethod string // empty until removal is requested
 }
 
 // applyCPULimit creates a cgroup and makes spec start in it. It returns nil if limit is 0.
-func confine(limit cpumodel.Limit, spec *process.Spec) (*cgroup.Group, error) {
+func applyCPULimit(limit cpumodel.Limit, spec *process.Spec) (*cgroup.Group, error) {
 	if limit == 0 {
 		return nil, nil
 	}
@@ -103,7 +103,7 @@ func confine(limit cpumodel.Limit, spec *process.Spec) (*cgroup.Group, error) {
 	if err != nil {
 		return nil, fmt.Errorf("a CPU limit of %s for %s: %w", limit, spec.Name, err)
 	}
-	spec.Within = group.Start
+	spec.WrapStart = group.Start
 	return group, nil
 }
 
@@ -116,17 +116,17 @@ func (r *replica) release() error {
 }
 
 // NewProcessSet returns an empty ProcessSet. The caller must call Close.
-func NewProcesses(cfg ProcessConfig) *Processes {
+func NewProcessSet(cfg ProcessConfig) *ProcessSet {
 	ctx, stop := context.WithCancel(context.Background())
 	transport := &http.Transport{MaxIdleConnsPerHost: 1}
 	context.AfterFunc(ctx, transport.CloseIdleConnections)
-	return &Processes{
+	return &ProcessSet{
 		cfg: cfg, ctx: ctx, stop: stop, http: &http.Client{Transport: transport, Timeout: probeTimeout}, changed: make(chan struct{}),
 	}
 }
 
 // Deploy starts the replicas and returns once all are Ready.
-func (p *Processes) Deploy(ctx context.Context, spec component.Istiod) error {
+func (p *ProcessSet) Deploy(ctx context.Context, spec component.IstiodSpec) error {
 	if err := p.writeMesh(); err != nil {
 		return err
 	}
@@ -136,7 +136,7 @@ func (p *Processes) Deploy(ctx context.Context, spec component.Istiod) error {
 	if there {
 		return errors.New("istiod is there already: it is scaled or restarted")
 	}
-	if err := p.adopt(ctx, spec, 0); err != nil {
+	if err := p.setDesired(ctx, spec, 0); err != nil {
 		return err
 	}
 	return p.await(ctx, spec.Replicas)
@@ -144,15 +144,15 @@ func (p *Processes) Deploy(ctx context.Context, spec component.Istiod) error {
 
 // Restart starts a rolling update to spec. It runs up to maxSurge extra replicas and terminates old
 // ones as new ones become Ready, so that the Ready count never drops below the desired number.
-func (p *Processes) Restart(ctx context.Context, spec component.Istiod, maxSurge int) error {
+func (p *ProcessSet) Restart(ctx context.Context, spec component.IstiodSpec, maxSurge int) error {
 	if maxSurge < 1 {
 		return fmt.Errorf("a surge of %d, expected 1 or more: no replica ends before another is Ready", maxSurge)
 	}
-	return p.adopt(ctx, spec, maxSurge)
+	return p.setDesired(ctx, spec, maxSurge)
 }
 
 // setDesired validates and stores the desired spec as a new generation, then reconciles.
-func (p *Processes) adopt(ctx context.Context, spec component.Istiod, surge int) error {
+func (p *ProcessSet) setDesired(ctx context.Context, spec component.IstiodSpec, surge int) error {
 	if err := checkSpec(spec); err != nil {
 		return err
 	}
@@ -169,7 +169,7 @@ func (p *Processes) adopt(ctx context.Context, spec component.Istiod, surge int)
 }
 
 // Scale changes the number of replicas. Scaling down sends SIGTERM to the newest.
-func (p *Processes) Scale(_ context.Context, replicas int) error {
+func (p *ProcessSet) Scale(_ context.Context, replicas int) error {
 	if replicas < 0 {
 		return fmt.Errorf("%d replicas of istiod, expected 0 or more", replicas)
 	}
@@ -181,7 +181,7 @@ func (p *Processes) Scale(_ context.Context, replicas int) error {
 }
 
 // Replicas returns the names of the replicas that are not being removed, oldest first.
-func (p *Processes) Replicas() []string {
+func (p *ProcessSet) Replicas() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var out []string
@@ -193,9 +193,9 @@ func (p *Processes) Replicas() []string {
 
 // Evict sends a signal to the named replicas. After SIGSTOP, a replica keeps its connections open
 // until Close. The list of refused evictions is always empty.
-func (p *Processes) Evict(_ context.Context, names []string, how component.Eviction) ([]string, error) {
-	if signals[how.By] == 0 {
-		return nil, fmt.Errorf("processes are not evicted by %q, expected SIGTERM, SIGKILL or SIGSTOP", how.By)
+func (p *ProcessSet) Evict(_ context.Context, names []string, how component.Eviction) ([]string, error) {
+	if signals[how.Method] == 0 {
+		return nil, fmt.Errorf("processes are not evicted by %q, expected SIGTERM, SIGKILL or SIGSTOP", how.Method)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -206,9 +206,9 @@ func (p *Processes) Evict(_ context.Context, names []string, how component.Evict
 	if how.ReplacedAfter < 0 {
 		p.spec.Replicas -= len(doomed)
 	} else {
-		p.awaited += len(doomed)
+		p.pendingReplacements += len(doomed)
 	}
-	p.take(how.By, doomed...)
+	p.terminate(how.Method, doomed...)
 	for range doomed {
 		if how.ReplacedAfter >= 0 {
 			p.tasks.Go(func() { p.replaceAfter(how.ReplacedAfter) })
@@ -218,7 +218,7 @@ func (p *Processes) Evict(_ context.Context, names []string, how component.Evict
 }
 
 // find returns the named replicas. The caller holds p.mu.
-func (p *Processes) find(names []string) ([]*replica, error) {
+func (p *ProcessSet) find(names []string) ([]*replica, error) {
 	var out []*replica
 	serving := p.serving()
 	for _, name := range names {
@@ -240,7 +240,7 @@ func namesOf(replicas []*replica) string {
 }
 
 // replaceAfter starts a replacement replica after d, if one is still needed.
-func (p *Processes) replaceAfter(d time.Duration) {
+func (p *ProcessSet) replaceAfter(d time.Duration) {
 	select {
 	case <-p.cfg.Clock.After(d):
 	case <-p.ctx.Done():
@@ -248,14 +248,14 @@ func (p *Processes) replaceAfter(d time.Duration) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.awaited > 0 {
-		p.awaited--
+	if p.pendingReplacements > 0 {
+		p.pendingReplacements--
 		p.reconcile()
 	}
 }
 
 // AwaitReady waits until there are exactly the given number of replicas, all Ready.
-func (p *Processes) AwaitReady(ctx context.Context, replicas int, limit time.Duration) error {
+func (p *ProcessSet) AwaitReady(ctx context.Context, replicas int, limit time.Duration) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, component.ErrNotReached)
 	defer cancel()
 	err := p.await(ctx, replicas)
@@ -266,7 +266,7 @@ func (p *Processes) AwaitReady(ctx context.Context, replicas int, limit time.Dur
 }
 
 // await is AwaitReady without an overall timeout. Each replica still has readyTimeout.
-func (p *Processes) await(ctx context.Context, replicas int) error {
+func (p *ProcessSet) await(ctx context.Context, replicas int) error {
 	for {
 		p.mu.Lock()
 		serving, changed, err := p.serving(), p.changed, p.err
@@ -284,11 +284,11 @@ func (p *Processes) await(ctx context.Context, replicas int) error {
 }
 
 // Close kills all remaining replicas, including frozen ones, and waits for them to exit.
-func (p *Processes) Close(ctx context.Context) error {
+func (p *ProcessSet) Close(ctx context.Context) error {
 	p.mu.Lock()
 	p.closed = true
 	left := slices.Clone(p.replicas)
-	p.take(EndOfRun, p.serving()...)
+	p.terminate(EndOfRun, p.serving()...)
 	p.mu.Unlock()
 	p.stop()
 	var errs []error

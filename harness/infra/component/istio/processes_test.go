@@ -34,14 +34,14 @@ import (
 // TestMain makes the test binary act as pilot-discovery when its first argument is "discovery".
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == "discovery" {
-		os.Exit(playDiscovery(os.Args[2:]))
+		os.Exit(fakeDiscovery(os.Args[2:]))
 	}
 	os.Exit(m.Run())
 }
 
 // fakeDiscovery imitates pilot-discovery. It is Ready immediately and exits shortly after SIGTERM,
 // unless the spec's extra arguments select other behaviour.
-func playDiscovery(args []string) int {
+func fakeDiscovery(args []string) int {
 	f := flag.NewFlagSet("discovery", flag.ContinueOnError)
 	at, metrics := f.String("httpAddr", "", ""), f.String("monitoringAddr", "", "")
 	for _, ignored := range []string{"kubeconfig", "meshConfig", "namespace", "grpcAddr", "secureGRPCAddr", "httpsAddr", "ctrlz_port", "keepaliveMaxServerConnectionAge"} {
@@ -77,8 +77,8 @@ func playDiscovery(args []string) int {
 }
 
 // processFixture is a ProcessSet of fake replicas, with the events that it reported.
-type rig struct {
-	*Processes
+type processFixture struct {
+	*ProcessSet
 	t   *testing.T
 	sup *process.Supervisor
 
@@ -89,29 +89,29 @@ type rig struct {
 	failed  chan error
 }
 
-func newRig(t *testing.T, change ...func(*ProcessConfig)) *rig {
+func newProcessFixture(t *testing.T, change ...func(*ProcessConfig)) *processFixture {
 	t.Helper()
-	r := &rig{t: t, sup: process.NewSupervisor(process.Options{}), failed: make(chan error, 1)}
+	r := &processFixture{t: t, sup: process.NewSupervisor(process.Options{}), failed: make(chan error, 1)}
 	base := time.Now()
 	cfg := ProcessConfig{
 		Supervisor: r.sup, Ports: freePorts, Dir: t.TempDir(), Kubeconfig: "none", Clock: clock.RealClock{},
 		Binary: func(context.Context, string) (string, error) { return os.Args[0], nil },
 		Observer: Observer{
-			Now: func() time.Duration { return time.Since(base) }, Event: r.event, Ready: r.setReady,
-			Sampled: r.sampled, Began: func(context.Context, string, incluster.Endpoint, int) {},
-			Limited: func(context.Context, string, func() (cgroup.Stat, error)) {}, Fail: func(err error) { r.failed <- err },
+			Now: func() time.Duration { return time.Since(base) }, OnEvent: r.event, OnReady: r.setReady,
+			OnSample: r.sampled, OnStart: func(context.Context, string, incluster.Endpoint, int) {},
+			OnCPULimit: func(context.Context, string, func() (cgroup.Stat, error)) {}, Fail: func(err error) { r.failed <- err },
 		},
 	}
 	for _, c := range change {
 		c(&cfg)
 	}
-	r.Processes = NewProcesses(cfg)
+	r.ProcessSet = NewProcessSet(cfg)
 	t.Cleanup(r.end)
 	return r
 }
 
 // end closes the set and checks that all processes are gone and their events are in order.
-func (r *rig) end() {
+func (r *processFixture) end() {
 	if err := r.Close(context.Background()); err != nil {
 		r.t.Error(err)
 	}
@@ -141,19 +141,19 @@ func (r *rig) end() {
 	}
 }
 
-func (r *rig) event(e recording.Replica) {
+func (r *processFixture) event(e recording.Replica) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.events = append(r.events, e)
 }
 
-func (r *rig) sampled(s recording.Sample) {
+func (r *processFixture) sampled(s recording.Sample) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.samples = append(r.samples, s)
 }
 
-func (r *rig) setReady(all []Endpoint) {
+func (r *processFixture) setReady(all []Endpoint) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.ready = nil
@@ -162,14 +162,14 @@ func (r *rig) setReady(all []Endpoint) {
 	}
 }
 
-func (r *rig) choices() []string {
+func (r *processFixture) choices() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.ready)
 }
 
 // eventsOf returns a replica's events, with the removal method where there is one.
-func (r *rig) of(name string) (out []string) {
+func (r *processFixture) eventsOf(name string) (out []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, e := range r.events {
@@ -180,15 +180,15 @@ func (r *rig) of(name string) (out []string) {
 	return out
 }
 
-func (r *rig) deploy(replicas int) {
+func (r *processFixture) deploy(replicas int) {
 	r.t.Helper()
-	if err := r.Deploy(r.t.Context(), component.Istiod{Replicas: replicas}); err != nil {
+	if err := r.Deploy(r.t.Context(), component.IstiodSpec{Replicas: replicas}); err != nil {
 		r.t.Fatal(err)
 	}
 }
 
 // awaitReplicas waits until exactly the named replicas exist and are Ready.
-func (r *rig) settle(want ...string) {
+func (r *processFixture) awaitReplicas(want ...string) {
 	r.t.Helper()
 	if err := r.AwaitReady(r.t.Context(), len(want), limit); err != nil {
 		r.t.Fatal(err)
@@ -202,12 +202,12 @@ func (r *rig) settle(want ...string) {
 }
 
 // awaitEvents waits until a replica's events equal want.
-func (r *rig) sees(name string, want ...string) {
+func (r *processFixture) awaitEvents(name string, want ...string) {
 	r.t.Helper()
-	await.Until(r.t, fmt.Sprintf("%s does %v", name, want), func() bool { return slices.Equal(r.of(name), want) })
+	await.Until(r.t, fmt.Sprintf("%s does %v", name, want), func() bool { return slices.Equal(r.eventsOf(name), want) })
 }
 
-func (r *rig) evict(how component.Eviction, names ...string) {
+func (r *processFixture) evict(how component.Eviction, names ...string) {
 	r.t.Helper()
 	if refused, err := r.Evict(r.t.Context(), names, how); err != nil || len(refused) > 0 {
 		r.t.Fatalf("refused %v, %v", refused, err)
@@ -237,10 +237,10 @@ func freePorts(n int) ([]int, error) {
 
 func TestReplicasAreReadyWhenDeployReturns(t *testing.T) {
 	t.Parallel()
-	r := newRig(t)
+	r := newProcessFixture(t)
 	r.deploy(3)
-	r.settle("istiod-0", "istiod-1", "istiod-2")
-	r.sees("istiod-1", "started", "ready")
+	r.awaitReplicas("istiod-0", "istiod-1", "istiod-2")
+	r.awaitEvents("istiod-1", "started", "ready")
 	text, err := os.ReadFile(filepath.Join(r.cfg.Dir, "istiod-1.log"))
 	if err != nil || string(text) != "this is istiod-1\n" {
 		t.Errorf("its log: %q, %v", text, err)
@@ -255,23 +255,23 @@ func TestEvictedReplicasAreReplaced(t *testing.T) {
 	} {
 		t.Run(by, func(t *testing.T) {
 			t.Parallel()
-			r := newRig(t)
+			r := newProcessFixture(t)
 			r.deploy(3)
-			r.evict(component.Eviction{By: by, ReplacedAfter: 50 * time.Millisecond}, "istiod-0", "istiod-2")
-			r.settle("istiod-1", "istiod-3", "istiod-4")
-			r.sees("istiod-0", events...)
-			r.sees("istiod-2", events...)
+			r.evict(component.Eviction{Method: by, ReplacedAfter: 50 * time.Millisecond}, "istiod-0", "istiod-2")
+			r.awaitReplicas("istiod-1", "istiod-3", "istiod-4")
+			r.awaitEvents("istiod-0", events...)
+			r.awaitEvents("istiod-2", events...)
 		})
 	}
 }
 
 func TestEvictedReplicasStayAway(t *testing.T) {
 	t.Parallel()
-	r := newRig(t)
+	r := newProcessFixture(t)
 	r.deploy(2)
-	r.evict(component.Eviction{By: "SIGKILL", ReplacedAfter: -1}, "istiod-0")
-	r.sees("istiod-0", "started", "ready", "unready SIGKILL", "gone SIGKILL")
-	r.settle("istiod-1")
+	r.evict(component.Eviction{Method: "SIGKILL", ReplacedAfter: -1}, "istiod-0")
+	r.awaitEvents("istiod-0", "started", "ready", "unready SIGKILL", "gone SIGKILL")
+	r.awaitReplicas("istiod-1")
 	if err := r.AwaitReady(t.Context(), 2, 300*time.Millisecond); !errors.Is(err, component.ErrNotReached) || !strings.Contains(err.Error(), "2 replicas of istiod") {
 		t.Errorf("error %v", err)
 	}
@@ -279,49 +279,49 @@ func TestEvictedReplicasStayAway(t *testing.T) {
 
 func TestReplicasAreScaled(t *testing.T) {
 	t.Parallel()
-	r := newRig(t)
+	r := newProcessFixture(t)
 	r.deploy(1)
 	if err := r.Scale(t.Context(), 3); err != nil {
 		t.Fatal(err)
 	}
-	r.settle("istiod-0", "istiod-1", "istiod-2")
+	r.awaitReplicas("istiod-0", "istiod-1", "istiod-2")
 	if err := r.Scale(t.Context(), 1); err != nil {
 		t.Fatal(err)
 	}
-	r.settle("istiod-0")
-	r.sees("istiod-2", "started", "ready", "unready SIGTERM", "gone SIGTERM")
+	r.awaitReplicas("istiod-0")
+	r.awaitEvents("istiod-2", "started", "ready", "unready SIGTERM", "gone SIGTERM")
 }
 
-func TestAReplicaThatIsAwaitedIsScaledAwayFirst(t *testing.T) {
+func TestScaleDownDropsPendingReplacementFirst(t *testing.T) {
 	t.Parallel()
-	r := newRig(t)
+	r := newProcessFixture(t)
 	r.deploy(3)
-	r.evict(component.Eviction{By: "SIGKILL", ReplacedAfter: 100 * time.Millisecond}, "istiod-0")
+	r.evict(component.Eviction{Method: "SIGKILL", ReplacedAfter: 100 * time.Millisecond}, "istiod-0")
 	if err := r.Scale(t.Context(), 2); err != nil {
 		t.Fatal(err)
 	}
-	r.settle("istiod-1", "istiod-2")
+	r.awaitReplicas("istiod-1", "istiod-2")
 	time.Sleep(200 * time.Millisecond) // a replacement would have been started by now
-	r.settle("istiod-1", "istiod-2")
+	r.awaitReplicas("istiod-1", "istiod-2")
 }
 
 // During a restart, the Ready count must not drop below the desired number, and the total must not
 // exceed it by more than maxSurge.
-func TestARestartKeepsToItsSurge(t *testing.T) {
+func TestRestartRespectsMaxSurge(t *testing.T) {
 	for name, c := range map[string]struct{ replicas, surge int }{"one at a time": {3, 1}, "all at once": {3, 3}, "more than there are": {2, 5}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := newRig(t)
+			r := newProcessFixture(t)
 			r.deploy(c.replicas)
-			if err := r.Restart(t.Context(), component.Istiod{Replicas: c.replicas}, c.surge); err != nil {
+			if err := r.Restart(t.Context(), component.IstiodSpec{Replicas: c.replicas}, c.surge); err != nil {
 				t.Fatal(err)
 			}
 			var want []string
 			for i := range c.replicas {
-				r.sees(fmt.Sprint("istiod-", i), "started", "ready", "unready SIGTERM", "gone SIGTERM")
+				r.awaitEvents(fmt.Sprint("istiod-", i), "started", "ready", "unready SIGTERM", "gone SIGTERM")
 				want = append(want, fmt.Sprint("istiod-", c.replicas+i))
 			}
-			r.settle(want...)
+			r.awaitReplicas(want...)
 			r.mu.Lock()
 			defer r.mu.Unlock()
 			there, ready := 0, 0
@@ -343,9 +343,9 @@ func TestARestartKeepsToItsSurge(t *testing.T) {
 	}
 }
 
-func TestAReplicaThatEndsByItselfFailsTheRun(t *testing.T) {
+func TestReplicaExitFailsRun(t *testing.T) {
 	t.Parallel()
-	r := newRig(t)
+	r := newProcessFixture(t)
 	r.deploy(2)
 	for _, p := range r.sup.Running() {
 		if p.Name() == "istiod-1" {
@@ -358,29 +358,29 @@ func TestAReplicaThatEndsByItselfFailsTheRun(t *testing.T) {
 	if !strings.Contains(err.Error(), "istiod-1") || !strings.Contains(err.Error(), "ended by itself: signal: killed") || !strings.Contains(err.Error(), "this is istiod-1") {
 		t.Errorf("error %v", err)
 	}
-	r.sees("istiod-1", "started", "ready", "unready", "gone")
+	r.awaitEvents("istiod-1", "started", "ready", "unready", "gone")
 	if again := r.AwaitReady(t.Context(), 1, limit); !errors.Is(again, err) {
 		t.Errorf("and then: %v", again)
 	}
 }
 
-func TestAReplicaThatDiesBeforeItIsReadyIsDeploysError(t *testing.T) {
+func TestDeployFailsIfReplicaExits(t *testing.T) {
 	t.Parallel()
-	r := newRig(t)
-	err := r.Deploy(t.Context(), component.Istiod{Replicas: 1, Args: []string{"--play=die"}})
+	r := newProcessFixture(t)
+	err := r.Deploy(t.Context(), component.IstiodSpec{Replicas: 1, Args: []string{"--play=die"}})
 	if err == nil || !strings.Contains(err.Error(), "exit status 3") || !strings.Contains(err.Error(), "panic: no idea") || !errors.Is(<-r.failed, err) {
 		t.Errorf("error %v", err)
 	}
 }
 
 // expiringClock is a clock whose timers fire as soon as a replica has written to its log.
-type hurried struct {
+type expiringClock struct {
 	clock.RealClock
 	log string
 }
 
-func (h *hurried) NewTimer(time.Duration) clock.Timer {
-	t := over(make(chan time.Time, 1))
+func (h *expiringClock) NewTimer(time.Duration) clock.Timer {
+	t := manualTimer(make(chan time.Time, 1))
 	go func() {
 		for {
 			if text, err := os.ReadFile(h.log); err == nil && strings.HasSuffix(string(text), "\n") {
@@ -394,39 +394,39 @@ func (h *hurried) NewTimer(time.Duration) clock.Timer {
 }
 
 // manualTimer is a timer that fires when the test triggers it.
-type over chan time.Time
+type manualTimer chan time.Time
 
-func (o over) C() <-chan time.Time    { return o }
-func (over) Stop() bool               { return false }
-func (over) Reset(time.Duration) bool { return false }
+func (o manualTimer) C() <-chan time.Time    { return o }
+func (manualTimer) Stop() bool               { return false }
+func (manualTimer) Reset(time.Duration) bool { return false }
 
-func TestAReplicaThatIsNeverReadyIsDeploysErrorWithItsLog(t *testing.T) {
+func TestDeployTimeoutQuotesLog(t *testing.T) {
 	t.Parallel()
-	r := newRig(t, func(c *ProcessConfig) { c.Clock = &hurried{log: filepath.Join(c.Dir, "istiod-0.log")} })
-	err := r.Deploy(t.Context(), component.Istiod{Replicas: 1, Args: []string{"--play=never"}})
+	r := newProcessFixture(t, func(c *ProcessConfig) { c.Clock = &expiringClock{log: filepath.Join(c.Dir, "istiod-0.log")} })
+	err := r.Deploy(t.Context(), component.IstiodSpec{Replicas: 1, Args: []string{"--play=never"}})
 	if err == nil || !strings.Contains(err.Error(), "istiod-0 was not Ready within") || !strings.Contains(err.Error(), "this is istiod-0") {
 		t.Errorf("error %v", err)
 	}
 }
 
-func TestWhatCannotBeDoneIsRefused(t *testing.T) {
+func TestInvalidProcessOperations(t *testing.T) {
 	t.Parallel()
-	r := newRig(t)
+	r := newProcessFixture(t)
 	r.deploy(2)
-	ctx, now := t.Context(), component.Eviction{By: "SIGKILL"}
+	ctx, now := t.Context(), component.Eviction{Method: "SIGKILL"}
 	for name, c := range map[string]struct {
 		do   func() error
 		want string
 	}{
-		"a second deployment":      {func() error { return r.Deploy(ctx, component.Istiod{Replicas: 1}) }, "there already"},
-		"no replicas":              {func() error { return r.Restart(ctx, component.Istiod{}, 1) }, "0 replicas"},
-		"a restart without surge":  {func() error { return r.Restart(ctx, component.Istiod{Replicas: 1}, 0) }, "surge of 0"},
+		"a second deployment":      {func() error { return r.Deploy(ctx, component.IstiodSpec{Replicas: 1}) }, "there already"},
+		"no replicas":              {func() error { return r.Restart(ctx, component.IstiodSpec{}, 1) }, "0 replicas"},
+		"a restart without surge":  {func() error { return r.Restart(ctx, component.IstiodSpec{Replicas: 1}, 0) }, "surge of 0"},
 		"a negative scale":         {func() error { return r.Scale(ctx, -1) }, "-1 replicas"},
-		"a limit that is none":     {func() error { return r.Restart(ctx, component.Istiod{Replicas: 1, RequestLimit: -1}, 1) }, "request limit"},
-		"less memory than none":    {func() error { return r.Restart(ctx, component.Istiod{Replicas: 1, MemoryLimit: -1}, 1) }, "memory limit -1"},
-		"the heap of none":         {func() error { return r.Collect(ctx, "istiod-7", "now") }, "istiod-0, istiod-1"},
-		"less CPU than none":       {func() error { return r.Restart(ctx, component.Istiod{Replicas: 1, CPULimit: -1}, 1) }, "CPU limit of -1"},
-		"a way for pods":           {func() error { _, err := r.Evict(ctx, nil, component.Eviction{By: "eviction"}); return err }, "SIGSTOP"},
+		"a limit that is none":     {func() error { return r.Restart(ctx, component.IstiodSpec{Replicas: 1, RequestLimit: -1}, 1) }, "request limit"},
+		"less memory than none":    {func() error { return r.Restart(ctx, component.IstiodSpec{Replicas: 1, MemoryLimit: -1}, 1) }, "memory limit -1"},
+		"the heap of none":         {func() error { return r.CollectGarbage(ctx, "istiod-7", "now") }, "istiod-0, istiod-1"},
+		"less CPU than none":       {func() error { return r.Restart(ctx, component.IstiodSpec{Replicas: 1, CPULimit: -1}, 1) }, "CPU limit of -1"},
+		"a way for pods":           {func() error { _, err := r.Evict(ctx, nil, component.Eviction{Method: "eviction"}); return err }, "SIGSTOP"},
 		"one that is not there":    {func() error { _, err := r.Evict(ctx, []string{"istiod-7"}, now); return err }, "istiod-0, istiod-1"},
 		"the same one named twice": {func() error { _, err := r.Evict(ctx, []string{"istiod-0", "istiod-0"}, now); return err }, `"istiod-0"`},
 	} {
@@ -436,14 +436,14 @@ func TestWhatCannotBeDoneIsRefused(t *testing.T) {
 			}
 		})
 	}
-	r.settle("istiod-0", "istiod-1")
+	r.awaitReplicas("istiod-0", "istiod-1")
 }
 
-func TestTheLiveHeapIsWhatACollectionLeaves(t *testing.T) {
+func TestCollectSamplesLiveHeap(t *testing.T) {
 	t.Parallel()
-	r := newRig(t)
+	r := newProcessFixture(t)
 	r.deploy(1)
-	if err := r.Collect(t.Context(), "istiod-0", "idle"); err != nil {
+	if err := r.CollectGarbage(t.Context(), "istiod-0", "idle"); err != nil {
 		t.Fatal(err)
 	}
 	r.mu.Lock()
@@ -457,7 +457,7 @@ func TestTheLiveHeapIsWhatACollectionLeaves(t *testing.T) {
 	}
 }
 
-func TestAProfileWithoutItsNumbersIsNoHeap(t *testing.T) {
+func TestInvalidHeapProfile(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		profile string
@@ -476,21 +476,21 @@ func TestAProfileWithoutItsNumbersIsNoHeap(t *testing.T) {
 }
 
 // A replica with a CPU limit runs in its own cgroup, which is removed with it.
-func TestALimitOnCPUIsEnforcedAndTold(t *testing.T) {
+func TestCPULimitIsEnforcedAndReported(t *testing.T) {
 	t.Parallel()
-	type told struct {
+	type reported struct {
 		replica string
 		stat    cgroup.Stat
 		err     error
 	}
-	limited := make(chan told, 2)
-	r := newRig(t, func(c *ProcessConfig) {
-		c.Limited = func(_ context.Context, replica string, read func() (cgroup.Stat, error)) {
+	limited := make(chan reported, 2)
+	r := newProcessFixture(t, func(c *ProcessConfig) {
+		c.OnCPULimit = func(_ context.Context, replica string, read func() (cgroup.Stat, error)) {
 			s, err := read()
-			limited <- told{replica, s, err}
+			limited <- reported{replica, s, err}
 		}
 	})
-	err := r.Deploy(t.Context(), component.Istiod{Replicas: 1, CPULimit: 600})
+	err := r.Deploy(t.Context(), component.IstiodSpec{Replicas: 1, CPULimit: 600})
 	if errors.Is(err, cgroup.ErrUnsupported) {
 		<-r.failed
 		if !strings.Contains(err.Error(), "a CPU limit of 600m for istiod-0") || !strings.Contains(err.Error(), "run as root") {
@@ -515,12 +515,12 @@ func TestALimitOnCPUIsEnforcedAndTold(t *testing.T) {
 	}
 }
 
-func TestTheCommandHasWhatTheSpecSays(t *testing.T) {
+func TestCommandMatchesSpec(t *testing.T) {
 	t.Parallel()
-	p := NewProcesses(ProcessConfig{Dir: "/logs", Kubeconfig: "/kube"})
+	p := NewProcessSet(ProcessConfig{Dir: "/logs", Kubeconfig: "/kube"})
 	defer p.Close(context.Background())
 	at := ports{http: 1, xds: 2, metrics: 3}
-	p.spec = component.Istiod{ConnectionAge: time.Minute, RequestLimit: 2.5, CPUs: 2, MemoryLimit: 1000, Args: []string{"--shutdownDuration=1s"}}
+	p.spec = component.IstiodSpec{ConnectionAge: time.Minute, RequestLimit: 2.5, CPUs: 2, MemoryLimit: 1000, Args: []string{"--shutdownDuration=1s"}}
 	got := p.command("istiod-4", at)
 	for _, want := range []string{"--httpAddr=127.0.0.1:1", "--grpcAddr=127.0.0.1:2", "--monitoringAddr=127.0.0.1:3", "--keepaliveMaxServerConnectionAge=1m0s", "--shutdownDuration=1s", "--meshConfig=/logs/istiod-mesh.yaml"} {
 		if !slices.Contains(got.Args, want) {
@@ -532,15 +532,15 @@ func TestTheCommandHasWhatTheSpecSays(t *testing.T) {
 			t.Errorf("no variable %s among %q", want, got.Env)
 		}
 	}
-	p.spec = component.Istiod{CPULimit: 1600}
+	p.spec = component.IstiodSpec{CPULimit: 1600}
 	if got := p.command("istiod-4", at); !slices.Contains(got.Env, "GOMAXPROCS=2") {
 		t.Errorf("a limit of 1600m: %q", got.Env)
 	}
-	p.spec.OwnProcs = true
+	p.spec.DefaultGOMAXPROCS = true
 	if got := p.command("istiod-4", at); strings.Contains(fmt.Sprint(got.Env), "GOMAXPROCS") {
 		t.Errorf("left to Go's runtime: %q", got.Env)
 	}
-	p.spec = component.Istiod{}
+	p.spec = component.IstiodSpec{}
 	if got := p.command("istiod-4", at); !slices.Contains(got.Env, "GOMAXPROCS=1") || strings.Contains(fmt.Sprint(got), "keepalive") || strings.Contains(fmt.Sprint(got), requestLimit) || strings.Contains(fmt.Sprint(got), "GOMEMLIMIT") {
 		t.Errorf("istiod's own: %v", got)
 	}

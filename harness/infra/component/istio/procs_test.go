@@ -12,7 +12,7 @@ import (
 
 // Istio 1.32 removed GOMAXPROCS from its charts, and Go's runtime takes 2 for a limit of
 // up to one core: a spec must mean the same on both.
-func TestPodsHaveTheProcessorsOfTheirSpecWhateverTheChartSets(t *testing.T) {
+func TestGOMAXPROCSFollowsSpecWithAnyChart(t *testing.T) {
 	t.Parallel()
 	const (
 		upTo131 = "env:\n- name: GOMAXPROCS\n  valueFrom: {resourceFieldRef: {resource: limits.cpu, divisor: \"1\"}}\n"
@@ -20,16 +20,16 @@ func TestPodsHaveTheProcessorsOfTheirSpecWhateverTheChartSets(t *testing.T) {
 	)
 	for name, tt := range map[string]struct {
 		template   string
-		spec       component.Istiod
+		spec       component.IstiodSpec
 		want, says string
 	}{
-		"1.31 sets it":                  {upTo131, component.Istiod{Replicas: 1}, "", ""},
-		"1.32, istiod's own":            {from132, component.Istiod{Replicas: 1}, "1", ""},
-		"1.32, two":                     {from132, component.Istiod{Replicas: 1, CPUs: 2}, "2", ""},
-		"1.32, a limit is rounded up":   {from132, component.Istiod{Replicas: 1, CPULimit: 1500}, "2", ""},
-		"1.32, left to Go's runtime":    {from132, component.Istiod{Replicas: 1, OwnProcs: true}, "", ""},
-		"1.31 cannot leave it to Go's":  {upTo131, component.Istiod{Replicas: 1, OwnProcs: true}, "", "always sets GOMAXPROCS"},
-		"a bad spec is refused as ever": {from132, component.Istiod{}, "", "0 replicas"},
+		"1.31 sets it":                  {upTo131, component.IstiodSpec{Replicas: 1}, "", ""},
+		"1.32, istiod's own":            {from132, component.IstiodSpec{Replicas: 1}, "1", ""},
+		"1.32, two":                     {from132, component.IstiodSpec{Replicas: 1, CPUs: 2}, "2", ""},
+		"1.32, a limit is rounded up":   {from132, component.IstiodSpec{Replicas: 1, CPULimit: 1500}, "2", ""},
+		"1.32, left to Go's runtime":    {from132, component.IstiodSpec{Replicas: 1, DefaultGOMAXPROCS: true}, "", ""},
+		"1.31 cannot leave it to Go's":  {upTo131, component.IstiodSpec{Replicas: 1, DefaultGOMAXPROCS: true}, "", "always sets GOMAXPROCS"},
+		"a bad spec is refused as ever": {from132, component.IstiodSpec{}, "", "0 replicas"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -41,9 +41,9 @@ func TestPodsHaveTheProcessorsOfTheirSpecWhateverTheChartSets(t *testing.T) {
 			if err := os.WriteFile(filepath.Join(dir, "deployment.yaml"), []byte(tt.template), 0o644); err != nil {
 				t.Fatal(err)
 			}
-			h := hold(t)
+			h := newDeploymentFixture(t)
 			h.cfg.Chart = func(_ context.Context, _ string, c *Config) error { c.Assets = assets; return nil }
-			c, err := h.adopt(t.Context(), tt.spec, nil)
+			c, err := h.setDesired(t.Context(), tt.spec, nil)
 			if tt.says != "" {
 				if err == nil || !strings.Contains(err.Error(), tt.says) {
 					t.Errorf("error %v, want %q", err, tt.says)

@@ -18,21 +18,21 @@ import (
 )
 
 // serving returns the replicas that are not being removed. The caller holds p.mu.
-func (p *Processes) serving() []*replica {
-	return slices.DeleteFunc(slices.Clone(p.replicas), func(r *replica) bool { return r.how != "" })
+func (p *ProcessSet) serving() []*replica {
+	return slices.DeleteFunc(slices.Clone(p.replicas), func(r *replica) bool { return r.removalMethod != "" })
 }
 
 // reconcile starts and terminates replicas like a Deployment with maxUnavailable 0
 // (syncRollingUpdate, pkg/controller/deployment/rolling.go, Kubernetes 1.37). The caller holds
 // p.mu.
-func (p *Processes) reconcile() {
+func (p *ProcessSet) reconcile() {
 	if p.closed || p.err != nil {
 		return
 	}
 	old, latest, ready := p.generations()
-	room := p.spec.Replicas - len(latest) - p.awaited
+	room := p.spec.Replicas - len(latest) - p.pendingReplacements
 	if len(old) > 0 {
-		room = min(room, p.spec.Replicas+p.surge-len(old)-len(latest)-p.awaited)
+		room = min(room, p.spec.Replicas+p.surge-len(old)-len(latest)-p.pendingReplacements)
 	}
 	for range room { // no iterations if negative
 		p.start()
@@ -41,9 +41,9 @@ func (p *Processes) reconcile() {
 	for _, r := range old {
 		switch {
 		case !r.ready:
-			p.take("SIGTERM", r)
+			p.terminate("SIGTERM", r)
 		case ready > p.spec.Replicas:
-			p.take("SIGTERM", r)
+			p.terminate("SIGTERM", r)
 			ready--
 		}
 	}
@@ -51,7 +51,7 @@ func (p *Processes) reconcile() {
 
 // generations splits the serving replicas into old and latest, and counts all that are Ready. The
 // caller holds p.mu.
-func (p *Processes) generations() (old, latest []*replica, ready int) {
+func (p *ProcessSet) generations() (old, latest []*replica, ready int) {
 	for _, r := range p.serving() {
 		if r.ready {
 			ready++
@@ -67,20 +67,20 @@ func (p *Processes) generations() (old, latest []*replica, ready int) {
 
 // shrink removes surplus replicas of the latest generation: pending replacements first, then the
 // newest. The caller holds p.mu.
-func (p *Processes) shrink(latest []*replica) {
-	surplus := len(latest) + p.awaited - p.spec.Replicas
+func (p *ProcessSet) shrink(latest []*replica) {
+	surplus := len(latest) + p.pendingReplacements - p.spec.Replicas
 	if surplus <= 0 {
 		return
 	}
-	spared := min(surplus, p.awaited)
-	p.awaited -= spared
+	spared := min(surplus, p.pendingReplacements)
+	p.pendingReplacements -= spared
 	if n := min(surplus-spared, len(latest)); n > 0 {
-		p.take("SIGTERM", latest[len(latest)-n:]...)
+		p.terminate("SIGTERM", latest[len(latest)-n:]...)
 	}
 }
 
 // start starts one replica with the desired spec. The caller holds p.mu.
-func (p *Processes) start() {
+func (p *ProcessSet) start() {
 	name := fmt.Sprintf("istiod-%d", p.next)
 	got, err := p.cfg.Ports(3)
 	if err != nil {
@@ -98,17 +98,17 @@ func (p *Processes) start() {
 	r.unwatch = cancel
 	p.replicas = append(p.replicas, r)
 	p.event(r, recording.ReplicaStarted, p.cfg.Now())
-	p.cfg.Began(ctx, name, incluster.Endpoint{URL: "http://" + r.metrics + "/metrics", HTTP: p.http}, r.process.PID())
+	p.cfg.OnStart(ctx, name, incluster.Endpoint{URL: "http://" + r.metrics + "/metrics", HTTP: p.http}, r.process.PID())
 	if r.group != nil {
-		p.cfg.Limited(ctx, name, r.group.Stat)
+		p.cfg.OnCPULimit(ctx, name, r.group.Stat)
 	}
 	p.tasks.Go(func() { p.probe(ctx, r, "http://"+loopback(at.http)+"/ready") })
 	p.tasks.Go(func() { p.reap(r) })
 }
 
 // launch starts a replica's process, in a cgroup if it has a CPU limit.
-func (p *Processes) launch(r *replica, spec process.Spec) (err error) {
-	if r.group, err = confine(cpumodel.Limit(p.spec.CPULimit), &spec); err != nil {
+func (p *ProcessSet) launch(r *replica, spec process.Spec) (err error) {
+	if r.group, err = applyCPULimit(cpumodel.Limit(p.spec.CPULimit), &spec); err != nil {
 		return err
 	}
 	if r.process, err = p.cfg.Supervisor.Start(p.ctx, spec); err != nil {
@@ -119,13 +119,13 @@ func (p *Processes) launch(r *replica, spec process.Spec) (err error) {
 
 // terminate removes all given replicas from the ready endpoints and then signals them. The caller
 // holds p.mu.
-func (p *Processes) take(how string, doomed ...*replica) {
+func (p *ProcessSet) terminate(how string, doomed ...*replica) {
 	if len(doomed) == 0 {
 		return
 	}
 	at := p.cfg.Now()
 	for _, r := range doomed {
-		r.how = how
+		r.removalMethod = how
 		if r.ready {
 			r.ready = false
 			p.event(r, recording.ReplicaUnready, at)
@@ -134,29 +134,29 @@ func (p *Processes) take(how string, doomed ...*replica) {
 	p.publish()
 	for _, r := range doomed {
 		if sig, ok := signals[how]; ok {
-			_ = r.process.Ask(sig) // reap handles a process that has already exited
+			_ = r.process.RequestStop(sig) // reap handles a process that has already exited
 		}
 		switch how {
 		case "SIGSTOP":
 			r.unwatch()
 		case "SIGTERM":
-			p.tasks.Go(func() { p.insist(r) })
+			p.tasks.Go(func() { p.killAfterGrace(r) })
 		}
 	}
 }
 
 // killAfterGrace sends SIGKILL if a replica is still running after the grace period.
-func (p *Processes) insist(r *replica) {
+func (p *ProcessSet) killAfterGrace(r *replica) {
 	select {
 	case <-r.process.Done():
 	case <-p.ctx.Done():
 	case <-p.cfg.Clock.After(terminationGrace):
-		_ = r.process.Ask(syscall.SIGKILL)
+		_ = r.process.RequestStop(syscall.SIGKILL)
 	}
 }
 
 // reap waits for a replica to exit, records that and reconciles.
-func (p *Processes) reap(r *replica) {
+func (p *ProcessSet) reap(r *replica) {
 	<-r.process.Done()
 	at := p.cfg.Now()
 	p.mu.Lock()
@@ -168,7 +168,7 @@ func (p *Processes) reap(r *replica) {
 		p.event(r, recording.ReplicaUnready, at)
 	}
 	p.event(r, recording.ReplicaGone, at)
-	if err := r.process.Err(); r.how == "" && err != nil { // err is nil if the cluster's shutdown killed it
+	if err := r.process.Err(); r.removalMethod == "" && err != nil { // err is nil if the cluster's shutdown killed it
 		p.fail(err)
 	}
 	_ = r.release() // a leftover cgroup is removed by the next cgroup.New
@@ -177,10 +177,10 @@ func (p *Processes) reap(r *replica) {
 }
 
 // probe polls a replica's readiness until ctx ends. istiod exposes it only over HTTP.
-func (p *Processes) probe(ctx context.Context, r *replica, url string) {
+func (p *ProcessSet) probe(ctx context.Context, r *replica, url string) {
 	tick := p.cfg.Clock.NewTicker(probeInterval)
 	defer tick.Stop()
-	limit := p.cfg.Clock.NewTimer(readyLimit)
+	limit := p.cfg.Clock.NewTimer(readyTimeout)
 	defer limit.Stop()
 	overdue, failures := limit.C(), 0
 	for {
@@ -190,13 +190,13 @@ func (p *Processes) probe(ctx context.Context, r *replica, url string) {
 			overdue, failures = nil, 0
 		}
 		if ready || failures >= failureThreshold {
-			p.see(ctx, r, ready, at)
+			p.setReady(ctx, r, ready, at)
 		}
 		select {
 		case <-tick.C():
 		case <-overdue:
 			p.mu.Lock()
-			p.fail(fmt.Errorf("%s was not Ready within %s; its log ends:\n%s", r.name, readyLimit, strings.Join(r.process.Tail(failureLines), "\n")))
+			p.fail(fmt.Errorf("%s was not Ready within %s; its log ends:\n%s", r.name, readyTimeout, strings.Join(r.process.Tail(failureLines), "\n")))
 			p.mu.Unlock()
 			return
 		case <-ctx.Done():
@@ -205,7 +205,7 @@ func (p *Processes) probe(ctx context.Context, r *replica, url string) {
 	}
 }
 
-func (p *Processes) isReady(ctx context.Context, url string) bool {
+func (p *ProcessSet) isReady(ctx context.Context, url string) bool {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return false
@@ -220,10 +220,10 @@ func (p *Processes) isReady(ctx context.Context, url string) bool {
 }
 
 // setReady records a change in a replica's readiness and reconciles.
-func (p *Processes) see(ctx context.Context, r *replica, ready bool, at time.Duration) {
+func (p *ProcessSet) setReady(ctx context.Context, r *replica, ready bool, at time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if ctx.Err() != nil || r.how != "" || r.ready == ready {
+	if ctx.Err() != nil || r.removalMethod != "" || r.ready == ready {
 		return
 	}
 	r.ready = ready
@@ -236,30 +236,30 @@ func (p *Processes) see(ctx context.Context, r *replica, ready bool, at time.Dur
 	p.reconcile()
 }
 
-func (p *Processes) event(r *replica, what recording.ReplicaEvent, at time.Duration) {
-	p.cfg.Event(recording.Replica{Name: r.name, Event: what, AtNS: int64(at), How: r.how})
+func (p *ProcessSet) event(r *replica, what recording.ReplicaEvent, at time.Duration) {
+	p.cfg.OnEvent(recording.Replica{Name: r.name, Event: what, AtNS: int64(at), How: r.removalMethod})
 }
 
 // publish reports the ready endpoints and wakes waiters. The caller holds p.mu.
-func (p *Processes) publish() {
+func (p *ProcessSet) publish() {
 	var ready []Endpoint
 	for _, r := range p.replicas {
 		if r.ready {
 			ready = append(ready, Endpoint{r.name, r.address})
 		}
 	}
-	p.cfg.Ready(ready)
+	p.cfg.OnReady(ready)
 	p.wake()
 }
 
 // wake wakes goroutines that wait for a change. The caller holds p.mu.
-func (p *Processes) wake() {
+func (p *ProcessSet) wake() {
 	close(p.changed)
 	p.changed = make(chan struct{})
 }
 
 // fail aborts the run on the first error. The caller holds p.mu.
-func (p *Processes) fail(err error) {
+func (p *ProcessSet) fail(err error) {
 	if p.closed || p.err != nil {
 		return
 	}

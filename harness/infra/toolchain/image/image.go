@@ -18,7 +18,7 @@ import (
 )
 
 // PathEnv is the PATH environment variable for images.
-const Path = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+const PathEnv = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 // New returns a Linux image with the given layers, for this machine's architecture.
 func New(cfg v1.Config, layers ...v1.Layer) (v1.Image, error) {

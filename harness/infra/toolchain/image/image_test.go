@@ -26,11 +26,11 @@ func sample(t *testing.T, reverse bool) *Tree {
 	}
 	tree := NewTree()
 	steps := []func(){
-		func() { tree.Data("etc/b.conf", 0o644, []byte("b")) },
-		func() { tree.Link("etc/a.conf", "b.conf") },
-		func() { tree.Dir("var/empty", 0o700) },
+		func() { tree.AddData("etc/b.conf", 0o644, []byte("b")) },
+		func() { tree.AddSymlink("etc/a.conf", "b.conf") },
+		func() { tree.AddDir("var/empty", 0o700) },
 		func() {
-			if err := tree.File("/usr/bin/program", 0o755, file); err != nil {
+			if err := tree.AddFile("/usr/bin/program", 0o755, file); err != nil {
 				t.Error(err)
 			}
 		},
@@ -46,7 +46,7 @@ func sample(t *testing.T, reverse bool) *Tree {
 
 func layerOf(t *testing.T, tree *Tree) v1.Layer {
 	t.Helper()
-	l, err := tree.Layer(filepath.Join(t.TempDir(), "layer.tar"))
+	l, err := tree.WriteLayer(filepath.Join(t.TempDir(), "layer.tar"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +57,7 @@ func TestTheSameFilesMakeTheSameDigests(t *testing.T) {
 	t.Parallel()
 	var digests []string
 	for _, reverse := range []bool{false, true} {
-		img, err := New(v1.Config{Env: []string{Path}}, layerOf(t, sample(t, reverse)))
+		img, err := New(v1.Config{Env: []string{PathEnv}}, layerOf(t, sample(t, reverse)))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -97,11 +97,11 @@ func TestALayerIsSortedDatedAtTheEpochAndHasAllDirectories(t *testing.T) {
 func TestALayerReadAgainIsTheSame(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "layer.tar")
-	first, err := sample(t, false).Layer(file)
+	first, err := sample(t, false).WriteLayer(file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	again, err := LayerFile(file)
+	again, err := OpenLayer(file)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +112,7 @@ func TestALayerReadAgainIsTheSame(t *testing.T) {
 	}
 }
 
-func TestARootFileSystemKeepsLinksAndLeavesOutWhatIsSkipped(t *testing.T) {
+func TestAddRootFS(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()
 	for _, name := range []string{"usr/bin/tool", "proc/1/stat", "usr/share/doc/tool/README"} {
@@ -128,7 +128,7 @@ func TestARootFileSystemKeepsLinksAndLeavesOutWhatIsSkipped(t *testing.T) {
 		t.Fatal(err)
 	}
 	tree := NewTree()
-	err = tree.Root(root, func(name string) bool { return strings.HasPrefix(name, "proc/") || name == "usr/share/doc/tool" })
+	err = tree.AddRootFS(root, func(name string) bool { return strings.HasPrefix(name, "proc/") || name == "usr/share/doc/tool" })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -214,7 +214,7 @@ func TestProgramsComeWithLoaderAndLibraries(t *testing.T) {
 		t.Skip("no /bin/ls")
 	}
 	tree := NewTree()
-	if err := tree.Programs("/", []string{"bin/ls"}); err != nil {
+	if err := tree.AddPrograms("/", []string{"bin/ls"}); err != nil {
 		t.Skipf("not a Debian-like system: %v", err)
 	}
 	var libc, loader bool
@@ -225,7 +225,7 @@ func TestProgramsComeWithLoaderAndLibraries(t *testing.T) {
 	if !libc || !loader {
 		t.Errorf("C library %t, loader %t", libc, loader)
 	}
-	if err := NewTree().Programs("/", []string{"bin/no-such-program"}); err == nil {
+	if err := NewTree().AddPrograms("/", []string{"bin/no-such-program"}); err == nil {
 		t.Error("no error for a program that is not there")
 	}
 }

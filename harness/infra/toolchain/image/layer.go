@@ -29,7 +29,7 @@ func (l *layer) MediaType() (types.MediaType, error)  { return types.OCIUncompre
 
 // WriteLayer writes the tree to file and returns it as a layer. The file must exist for as long as
 // the layer is used.
-func (t *Tree) Layer(file string) (_ v1.Layer, err error) {
+func (t *Tree) WriteLayer(file string) (_ v1.Layer, err error) {
 	f, err := os.Create(file)
 	if err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func (t *Tree) Layer(file string) (_ v1.Layer, err error) {
 }
 
 // OpenLayer returns the layer in a file written by Tree.WriteLayer.
-func LayerFile(file string) (v1.Layer, error) {
+func OpenLayer(file string) (v1.Layer, error) {
 	f, err := os.Open(file)
 	if err != nil {
 		return nil, err

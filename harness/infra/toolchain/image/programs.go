@@ -13,7 +13,7 @@ import (
 
 // AddPrograms adds programs from the file system at root, with their symlink targets, dynamic
 // loader and shared libraries. patterns selects additional files, such as plugins.
-func (t *Tree) Programs(root string, programs []string, patterns ...string) error {
+func (t *Tree) AddPrograms(root string, programs []string, patterns ...string) error {
 	c := t.closure(root)
 	for _, p := range programs {
 		if err := c.add(p); err != nil {
@@ -40,7 +40,7 @@ func (t *Tree) Programs(root string, programs []string, patterns ...string) erro
 
 // AddLibraries adds the dynamic loader and shared libraries that programs need, from the file
 // system at root. It does not add the programs.
-func (t *Tree) Libraries(root string, programs []string) error {
+func (t *Tree) AddLibraries(root string, programs []string) error {
 	c := t.closure(root)
 	for _, p := range programs {
 		if err := c.libraries(filepath.Base(p), p); err != nil {
@@ -54,7 +54,7 @@ func (t *Tree) closure(root string) closure {
 	// With a merged /usr, the loader's path starts with a symlink.
 	for _, dir := range []string{"lib", "lib64", "bin", "sbin"} {
 		if to, err := os.Readlink(filepath.Join(root, dir)); err == nil {
-			t.Link(dir, to)
+			t.AddSymlink(dir, to)
 		}
 	}
 	return closure{tree: t, root: root, done: map[string]bool{}}
@@ -87,13 +87,13 @@ func (c *closure) add(name string) error {
 		if err != nil {
 			return err
 		}
-		c.tree.Link(name, to)
+		c.tree.AddSymlink(name, to)
 		return c.add(join(path.Dir(name), to))
 	}
 	if !info.Mode().IsRegular() {
 		return fmt.Errorf("%s is neither a file nor a link", name)
 	}
-	if err := c.tree.File(name, info.Mode(), file); err != nil {
+	if err := c.tree.AddFile(name, info.Mode(), file); err != nil {
 		return err
 	}
 	return c.libraries(name, file)

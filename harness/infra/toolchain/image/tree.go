@@ -43,22 +43,22 @@ func (t *Tree) put(name string, e entry) {
 }
 
 // AddData adds a file with the given content.
-func (t *Tree) Data(name string, mode fs.FileMode, data []byte) {
+func (t *Tree) AddData(name string, mode fs.FileMode, data []byte) {
 	t.put(name, entry{header: tar.Header{Typeflag: tar.TypeReg, Mode: int64(mode.Perm()), Size: int64(len(data))}, data: data})
 }
 
 // AddSymlink adds a symbolic link.
-func (t *Tree) Link(name, to string) {
+func (t *Tree) AddSymlink(name, to string) {
 	t.put(name, entry{header: tar.Header{Typeflag: tar.TypeSymlink, Mode: 0o777, Linkname: to}})
 }
 
 // AddDir adds a directory. Parent directories are added automatically.
-func (t *Tree) Dir(name string, mode fs.FileMode) {
+func (t *Tree) AddDir(name string, mode fs.FileMode) {
 	t.put(name, entry{header: tar.Header{Typeflag: tar.TypeDir, Mode: int64(mode.Perm())}})
 }
 
 // AddFile adds the local file source under name, following symlinks.
-func (t *Tree) File(name string, mode fs.FileMode, source string) error {
+func (t *Tree) AddFile(name string, mode fs.FileMode, source string) error {
 	info, err := os.Stat(source)
 	if err != nil {
 		return err
@@ -72,7 +72,7 @@ func (t *Tree) File(name string, mode fs.FileMode, source string) error {
 
 // AddRootFS adds all files under dir, preserving owners, modes, symlinks and hard links. It omits
 // sockets, pipes, and files or directories for which skip returns true.
-func (t *Tree) Root(dir string, skip func(name string) bool) error {
+func (t *Tree) AddRootFS(dir string, skip func(name string) bool) error {
 	first := map[uint64]string{} // first path of each hard-linked inode
 	return filepath.WalkDir(dir, func(file string, d fs.DirEntry, err error) error {
 		if err != nil {

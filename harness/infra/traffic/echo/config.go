@@ -53,7 +53,7 @@ type Config struct {
 
 // FromEnv reads and validates the environment. The error lists all invalid variables on one line.
 func FromEnv(getenv func(string) string) (Config, error) {
-	e := env{getenv: getenv}
+	e := envReader{getenv: getenv}
 	c := Config{
 		Pod: e.required("POD_NAME"), Version: e.required("VERSION"), Hash: getenv("TEMPLATE_HASH"),
 		ReadyAfter:  e.duration("READY_DELAY"),
@@ -67,7 +67,7 @@ func FromEnv(getenv func(string) string) (Config, error) {
 		slots := e.number("READY_SLOTS", 1, 1<<16)
 		c.ReadyAfter += time.Duration(slot(e.address("POD_IP"), slots)+1) * every
 	} else if getenv("READY_SLOTS") != "" {
-		e.wrong("READY_SLOTS", "is of no use without READY_EVERY")
+		e.addError("READY_SLOTS", "is of no use without READY_EVERY")
 	}
 	e.onTerm(&c)
 	return c, e.err()
@@ -83,16 +83,16 @@ func slot(ip netip.Addr, slots int) int {
 }
 
 // envReader parses environment variables and collects the errors.
-type env struct {
+type envReader struct {
 	getenv func(string) string
 	errs   []string
 }
 
-func (e *env) wrong(name, format string, args ...any) {
+func (e *envReader) addError(name, format string, args ...any) {
 	e.errs = append(e.errs, name+" "+fmt.Sprintf(format, args...))
 }
 
-func (e *env) err() error {
+func (e *envReader) err() error {
 	if len(e.errs) == 0 {
 		return nil
 	}
@@ -103,71 +103,71 @@ func (e *env) err() error {
 	return errors.New(text)
 }
 
-func (e *env) required(name string) string {
+func (e *envReader) required(name string) string {
 	v := e.getenv(name)
 	if v == "" {
-		e.wrong(name, "is not set")
+		e.addError(name, "is not set")
 	}
 	return v
 }
 
-func (e *env) duration(name string) time.Duration {
+func (e *envReader) duration(name string) time.Duration {
 	v := e.getenv(name)
 	if v == "" {
 		return 0
 	}
 	d, err := time.ParseDuration(v)
 	if err != nil || d < 0 {
-		e.wrong(name, "is %q, want a duration such as 1.5s", v)
+		e.addError(name, "is %q, want a duration such as 1.5s", v)
 	}
 	return d
 }
 
-func (e *env) share(name string) float64 {
+func (e *envReader) share(name string) float64 {
 	v := e.getenv(name)
 	if v == "" {
 		return 0
 	}
 	f, err := strconv.ParseFloat(v, 64)
 	if err != nil || !(f >= 0 && f <= 1) {
-		e.wrong(name, "is %q, want a number from 0 to 1", v)
+		e.addError(name, "is %q, want a number from 0 to 1", v)
 	}
 	return f
 }
 
 // number parses an integer. An unset variable is 0.
-func (e *env) number(name string, least, most int) int {
+func (e *envReader) number(name string, minimum, maximum int) int {
 	v := e.getenv(name)
 	if v == "" {
 		v = "0"
 	}
 	n, err := strconv.Atoi(v)
-	if err != nil || n < least || n > most {
-		e.wrong(name, "is %q, want a whole number from %d to %d", e.getenv(name), least, most)
+	if err != nil || n < minimum || n > maximum {
+		e.addError(name, "is %q, want a whole number from %d to %d", e.getenv(name), minimum, maximum)
 	}
 	return n
 }
 
-func (e *env) address(name string) netip.Addr {
+func (e *envReader) address(name string) netip.Addr {
 	ip, err := netip.ParseAddr(e.getenv(name))
 	if err != nil {
-		e.wrong(name, "is %q, want an IP address", e.getenv(name))
+		e.addError(name, "is %q, want an IP address", e.getenv(name))
 	}
 	return ip
 }
 
-func (e *env) onTerm(c *Config) {
+func (e *envReader) onTerm(c *Config) {
 	switch c.OnTerm {
 	case "":
 		c.OnTerm = Drain
 	case Drain, Exit, Linger:
 	default:
-		e.wrong("ON_TERM", "is %q, want drain, exit or linger", string(c.OnTerm))
+		e.addError("ON_TERM", "is %q, want drain, exit or linger", string(c.OnTerm))
 	}
 	switch lingers := c.OnTerm == Linger; {
 	case lingers && c.Linger == 0:
-		e.wrong("LINGER", "is not set, ON_TERM=linger needs it")
+		e.addError("LINGER", "is not set, ON_TERM=linger needs it")
 	case !lingers && c.Linger != 0:
-		e.wrong("LINGER", "is of no use without ON_TERM=linger")
+		e.addError("LINGER", "is of no use without ON_TERM=linger")
 	}
 }

@@ -41,7 +41,7 @@ func TestEnvironments(t *testing.T) {
 	}
 }
 
-func TestWrongEnvironmentsAreOneClearLine(t *testing.T) {
+func TestInvalidEnvironmentErrors(t *testing.T) {
 	t.Parallel()
 	for env, want := range map[string]string{
 		"POD_NAME= VERSION=": "POD_NAME is not set; VERSION is not set",
@@ -151,7 +151,7 @@ func (r *rig) get(path string) (int, http.Header) {
 	return resp.StatusCode, resp.Header
 }
 
-func TestEveryAnswerNamesItsPod(t *testing.T) {
+func TestResponsesIdentifyThePod(t *testing.T) {
 	t.Parallel()
 	r := start(t, Config{OnTerm: Drain})
 	code, trailer := r.call()
@@ -182,7 +182,7 @@ func TestFailuresNameTheirCauseAndVersion(t *testing.T) {
 	}
 }
 
-func TestRequestsBeyondTheConcurrencyAreRefusedOverBothProtocols(t *testing.T) {
+func TestConcurrencyLimitCoversBothProtocols(t *testing.T) {
 	t.Parallel()
 	r := start(t, Config{OnTerm: Exit, Concurrency: 1, Work: time.Minute})
 	busy := make(chan struct{})
@@ -226,7 +226,7 @@ func TestReadinessComesAfterItsDelay(t *testing.T) {
 	}
 }
 
-func TestTheLogTellsTheLifeOfAServer(t *testing.T) {
+func TestLifecycleIsLogged(t *testing.T) {
 	t.Parallel()
 	r := start(t, Config{OnTerm: Drain})
 	for status := 0; status != http.StatusOK; status, _ = r.get("/readyz") {
@@ -266,7 +266,7 @@ func TestAListenerThatFailsEndsTheServer(t *testing.T) {
 }
 
 // Not parallel: it counts goroutines.
-func TestNothingIsLeftOfAServer(t *testing.T) {
+func TestServerLeaksNoGoroutines(t *testing.T) {
 	before := runtime.NumGoroutine()
 	for _, how := range []OnTerm{Drain, Exit} {
 		t.Run(string(how), func(t *testing.T) {

@@ -46,7 +46,7 @@ func New(cfg Config, out io.Writer) *Server {
 func (s *Server) Serve(ctx context.Context, grpcOn, httpOn net.Listener) error {
 	s.log("start grpc=%s http=%s ready-after=%v on-term=%s", grpcOn.Addr(), httpOn.Addr(), s.cfg.ReadyAfter, s.cfg.OnTerm)
 	rpc := grpc.NewServer()
-	rpc.RegisterService(description(), s)
+	rpc.RegisterService(serviceDesc(), s)
 	web := &http.Server{Handler: s.mux()}
 
 	failed := make(chan error, 2)
@@ -72,7 +72,7 @@ func (s *Server) Serve(ctx context.Context, grpcOn, httpOn net.Listener) error {
 	s.ready.Store(false)
 	stop := drain
 	if s.cfg.OnTerm == Exit || err != nil {
-		stop = cut
+		stop = closeNow
 	}
 	stop(rpc, web)
 	for range running {
@@ -91,7 +91,7 @@ func drain(rpc *grpc.Server, web *http.Server) {
 }
 
 // closeNow closes listeners and connections immediately, as a process exit would.
-func cut(rpc *grpc.Server, web *http.Server) {
+func closeNow(rpc *grpc.Server, web *http.Server) {
 	_ = web.Close() // the listener is closed either way
 	rpc.Stop()
 }
@@ -103,7 +103,7 @@ func (s *Server) work(ctx context.Context) error {
 		case s.slots <- struct{}{}:
 			defer func() { <-s.slots }()
 		default:
-			return refusal{recording.Overloaded, codes.ResourceExhausted, http.StatusServiceUnavailable}
+			return rejection{recording.Overloaded, codes.ResourceExhausted, http.StatusServiceUnavailable}
 		}
 	}
 	if s.cfg.Work > 0 {
@@ -116,7 +116,7 @@ func (s *Server) work(ctx context.Context) error {
 		}
 	}
 	if s.cfg.FailShare > 0 && rand.Float64() < s.cfg.FailShare {
-		return refusal{recording.Injected, codes.Internal, http.StatusInternalServerError}
+		return rejection{recording.Injected, codes.Internal, http.StatusInternalServerError}
 	}
 	return nil
 }
@@ -142,7 +142,7 @@ func (s *Server) echo(w http.ResponseWriter, r *http.Request) {
 	h.Set(VersionKey, s.cfg.Version)
 	h.Set(HashKey, s.cfg.Hash)
 	err := s.work(r.Context())
-	if refused, ok := errors.AsType[refusal](err); ok {
+	if refused, ok := errors.AsType[rejection](err); ok {
 		h.Set(CauseKey, string(refused.cause))
 		http.Error(w, refused.Error(), refused.status)
 		return

@@ -28,7 +28,7 @@ type service interface {
 	call(ctx context.Context) error
 }
 
-func description() *grpc.ServiceDesc {
+func serviceDesc() *grpc.ServiceDesc {
 	return &grpc.ServiceDesc{
 		ServiceName: "reckon.traffic.v1.Echo",
 		HandlerType: (*service)(nil),
@@ -51,7 +51,7 @@ func handle(srv any, ctx context.Context, decode func(any) error, _ grpc.UnarySe
 func (s *Server) call(ctx context.Context) error {
 	who := metadata.Pairs(PodKey, s.cfg.Pod, VersionKey, s.cfg.Version, HashKey, s.cfg.Hash)
 	err := s.work(ctx)
-	refused, isRefusal := err.(refusal)
+	refused, isRefusal := err.(rejection)
 	if isRefusal {
 		who.Set(CauseKey, string(refused.cause))
 	}
@@ -68,10 +68,10 @@ func (s *Server) call(ctx context.Context) error {
 }
 
 // rejection is a request failure caused by the server's configuration.
-type refusal struct {
+type rejection struct {
 	cause  cause
 	code   codes.Code
 	status int // HTTP status code
 }
 
-func (r refusal) Error() string { return string(r.cause) }
+func (r rejection) Error() string { return string(r.cause) }

@@ -14,8 +14,8 @@ import (
 
 // outcome is the result of one request. It is a failure if failure.Cause is set.
 type outcome struct {
-	answer  recording.Answer
-	failure recording.Failure
+	response recording.PodResponses
+	failure  recording.Failure
 }
 
 // failureKey groups the failures of a bin.
@@ -26,14 +26,14 @@ type failureKey struct {
 
 // bin counts the requests scheduled in one interval.
 type bin struct {
-	from, to time.Duration // since the start
-	due      int64
-	pending  int64 // requests still in flight
-	closed   bool  // no more requests will be added
-	late     time.Duration
-	answers  map[recording.Answer]int64
-	failures map[failureKey]*recording.Failure
-	latency  []time.Duration
+	from, to  time.Duration // since the start
+	due       int64
+	pending   int64 // requests still in flight
+	closed    bool  // no more requests will be added
+	late      time.Duration
+	responses map[recording.PodResponses]int64
+	failures  map[failureKey]*recording.Failure
+	latency   []time.Duration
 }
 
 // bins emits each bin, in order, once it is closed and its requests have finished. Only the
@@ -46,7 +46,7 @@ type bins struct {
 	mu    sync.Mutex
 	open  []*bin // contiguous; the first is emitted next
 	hist  *hdrhistogram.Histogram
-	total traffic.End
+	total traffic.Summary
 }
 
 // newBins returns a bins that calls emit with a lock held, so emit must not block.
@@ -57,7 +57,7 @@ func newBins(width time.Duration, start time.Time, emit func(traffic.Line)) *bin
 }
 
 func (b *bins) newBin(from time.Duration) *bin {
-	return &bin{from: from, to: from + b.width, answers: map[recording.Answer]int64{}, failures: map[failureKey]*recording.Failure{}}
+	return &bin{from: from, to: from + b.width, responses: map[recording.PodResponses]int64{}, failures: map[failureKey]*recording.Failure{}}
 }
 
 // due counts a request scheduled at an offset from the start and returns its bin. Offsets must not
@@ -65,7 +65,7 @@ func (b *bins) newBin(from time.Duration) *bin {
 func (b *bins) due(at, late time.Duration) *bin {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	x := b.reach(at)
+	x := b.binAt(at)
 	x.due++
 	x.pending++
 	x.late = max(x.late, late)
@@ -73,7 +73,7 @@ func (b *bins) due(at, late time.Duration) *bin {
 }
 
 // binAt returns the bin for an offset and closes all earlier bins.
-func (b *bins) reach(at time.Duration) *bin {
+func (b *bins) binAt(at time.Duration) *bin {
 	last := b.open[len(b.open)-1]
 	for at >= last.to {
 		last.closed = true
@@ -89,7 +89,7 @@ func (b *bins) end(x *bin, o outcome, latency time.Duration) {
 	defer b.mu.Unlock()
 	x.pending--
 	if o.failure.Cause == "" {
-		x.answers[o.answer]++
+		x.responses[o.response]++
 		x.latency = append(x.latency, latency)
 	} else {
 		x.fail(o.failure)
@@ -107,10 +107,10 @@ func (x *bin) fail(f recording.Failure) {
 }
 
 // advance closes the bins that end by at. All requests scheduled before at must have been counted.
-func (b *bins) passed(at time.Duration) {
+func (b *bins) advance(at time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.reach(at)
+	b.binAt(at)
 	b.flush()
 }
 
@@ -118,7 +118,7 @@ func (b *bins) passed(at time.Duration) {
 func (b *bins) stop(at time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	last := b.reach(at)
+	last := b.binAt(at)
 	last.to, last.closed = at, true
 	if last.to == last.from {
 		b.open = b.open[:len(b.open)-1]
@@ -141,7 +141,7 @@ func (b *bins) flush() {
 }
 
 // totals returns the sums over all emitted bins.
-func (b *bins) totals() traffic.End {
+func (b *bins) totals() traffic.Summary {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.total
@@ -152,14 +152,14 @@ func (b *bins) line(x *bin) traffic.Bin {
 		Seq: b.total.Bins, FromNS: b.start.Add(x.from).UnixNano(), ToNS: b.start.Add(x.to).UnixNano(), Due: x.due, LateNS: x.late.Nanoseconds(),
 		Latency: b.buckets(x.latency),
 	}
-	for a, n := range x.answers {
+	for a, n := range x.responses {
 		a.N = n
 		out.Answers = append(out.Answers, a)
 	}
 	for _, f := range x.failures {
 		out.Failures = append(out.Failures, *f)
 	}
-	slices.SortFunc(out.Answers, func(a, b recording.Answer) int {
+	slices.SortFunc(out.Answers, func(a, b recording.PodResponses) int {
 		return cmp.Or(cmp.Compare(a.Version, b.Version), cmp.Compare(a.Hash, b.Hash), cmp.Compare(a.Pod, b.Pod))
 	})
 	slices.SortFunc(out.Failures, func(a, b recording.Failure) int {

@@ -27,11 +27,11 @@ func newBinRig() *binRig {
 func TestBinsAreEmittedInOrderOnceTheirRequestsEnded(t *testing.T) {
 	t.Parallel()
 	r := newBinRig()
-	ok := outcome{answer: recording.Answer{Version: "v1", Pod: "a"}}
+	ok := outcome{response: recording.PodResponses{Version: "v1", Pod: "a"}}
 	slow := r.due(10*ms, 0)
 	quick := r.due(110*ms, 3*ms)
 	r.end(quick, ok, 4*ms)
-	r.passed(250 * ms)
+	r.advance(250 * ms)
 	if len(r.lines) != 0 {
 		t.Fatalf("emitted %+v while a request of bin 0 is in flight", r.lines)
 	}
@@ -43,18 +43,18 @@ func TestBinsAreEmittedInOrderOnceTheirRequestsEnded(t *testing.T) {
 	want := []traffic.Bin{
 		{Seq: 0, FromNS: 0, ToNS: 100e6, Due: 1, Failures: []recording.Failure{{Cause: recording.TimedOut, Text: "late", N: 1}}},
 		{Seq: 1, FromNS: 100e6, ToNS: 200e6, Due: 1, LateNS: 3e6,
-			Answers: []recording.Answer{{Version: "v1", Pod: "a", N: 1}}, Latency: []recording.Bucket{{US: 4000, N: 1}}},
+			Answers: []recording.PodResponses{{Version: "v1", Pod: "a", N: 1}}, Latency: []recording.Bucket{{US: 4000, N: 1}}},
 		{Seq: 2, FromNS: 200e6, ToNS: 250e6},
 	}
 	if diff := cmp.Diff(want, r.lines); diff != "" {
 		t.Error(diff)
 	}
-	if got := r.totals(); got != (traffic.End{Bins: 3, Due: 2, Answered: 1, Failed: 1}) {
+	if got := r.totals(); got != (traffic.Summary{Bins: 3, Due: 2, Answered: 1, Failed: 1}) {
 		t.Errorf("totals %+v", got)
 	}
 }
 
-func TestFailuresOfOneKindAreOneLineWithTheFirstText(t *testing.T) {
+func TestFailuresAreGroupedWithFirstText(t *testing.T) {
 	t.Parallel()
 	r := newBinRig()
 	for _, f := range []recording.Failure{
@@ -69,7 +69,7 @@ func TestFailuresOfOneKindAreOneLineWithTheFirstText(t *testing.T) {
 	}
 }
 
-func TestLatenciesAreBucketsOfTwoDigits(t *testing.T) {
+func TestLatencyBucketsHaveTwoSignificantDigits(t *testing.T) {
 	t.Parallel()
 	r := newBinRig()
 	for _, d := range []time.Duration{0, 150 * time.Microsecond, 150 * time.Microsecond, 12345 * time.Microsecond, 3 * time.Hour} {
@@ -88,7 +88,7 @@ func TestLatenciesAreBucketsOfTwoDigits(t *testing.T) {
 func TestAStopAtTheEdgeOfABinLeavesNoEmptyOne(t *testing.T) {
 	t.Parallel()
 	r := newBinRig()
-	r.passed(100 * ms)
+	r.advance(100 * ms)
 	r.stop(200 * ms)
 	if len(r.lines) != 2 || r.lines[1].ToNS != 200e6 {
 		t.Errorf("%+v", r.lines)

@@ -19,9 +19,9 @@ const maxText = 400
 
 // rpcFailure classifies a failed RPC. serverCause and version come from the response trailer and
 // may be empty.
-func rpcFailure(err error, told, version string) recording.Failure {
+func rpcFailure(err error, serverCause, version string) recording.Failure {
 	text := status.Convert(err).Message()
-	f := recording.Failure{Cause: recording.Cause(told), Version: version, Target: targetIn(text), Text: cut(text)}
+	f := recording.Failure{Cause: recording.Cause(serverCause), Version: version, Target: targetIn(text), Text: truncate(text)}
 	switch code := status.Code(err); {
 	case f.Cause != "":
 	case code == codes.DeadlineExceeded:
@@ -36,7 +36,7 @@ func rpcFailure(err error, told, version string) recording.Failure {
 
 // httpFailure classifies an HTTP request that got no response.
 func httpFailure(err error) recording.Failure {
-	f := recording.Failure{Text: cut(err.Error())}
+	f := recording.Failure{Text: truncate(err.Error())}
 	if network, ok := errors.AsType[net.Error](err); ok && network.Timeout() || errors.Is(err, context.DeadlineExceeded) {
 		f.Cause = recording.TimedOut
 		return f
@@ -77,7 +77,7 @@ func causeOf(text string) recording.Cause {
 		"connection is draining", "error reading from server", "error reading server preface", "RST_STREAM", "server closed idle connection", "use of closed network connection"):
 		return recording.Reset
 	}
-	return recording.Other
+	return recording.OtherCause
 }
 
 // targetIn returns the target of the first xDS cluster named in text.
@@ -100,7 +100,7 @@ func target(cluster string) string {
 	return label
 }
 
-func cut(text string) string {
+func truncate(text string) string {
 	if len(text) > maxText {
 		return strings.ToValidUTF8(text[:maxText], "") + " ..."
 	}

@@ -45,8 +45,8 @@ func TestRPCErrorsHaveTheirCauseAndTarget(t *testing.T) {
 		{codes.Unavailable, "transport is closing", "", recording.Reset, ""},
 		{codes.Unavailable, "the connection is draining", "", recording.Reset, ""},
 		{codes.Internal, "stream terminated by RST_STREAM with error code: CANCEL", "", recording.Reset, ""},
-		{codes.Unimplemented, "unknown service reckon.traffic.v1.Echo", "", recording.Other, ""},
-		{codes.Unavailable, "outbound|80||app.demo.svc.cluster.local: something new", "", recording.Other, "app"},
+		{codes.Unimplemented, "unknown service reckon.traffic.v1.Echo", "", recording.OtherCause, ""},
+		{codes.Unavailable, "outbound|80||app.demo.svc.cluster.local: something new", "", recording.OtherCause, "app"},
 	} {
 		got := rpcFailure(status.Error(tt.code, tt.text), tt.told, "")
 		if got.Cause != tt.cause || got.Target != tt.target || got.Text != tt.text || got.N != 0 {
@@ -66,7 +66,7 @@ func TestHTTPErrorsHaveTheirCause(t *testing.T) {
 		"http: server closed idle connection":                               recording.Reset,
 		"dial tcp 10.96.0.7:80: connect: cannot assign requested address":   recording.ClientLimit,
 		"dial tcp 10.96.0.7:80: socket: too many open files":                recording.ClientLimit,
-		"malformed HTTP response":                                           recording.Other,
+		"malformed HTTP response":                                           recording.OtherCause,
 	} {
 		if got := httpFailure(errors.New(text)); got.Cause != want || got.Text != text {
 			t.Errorf("%s: %+v, want %s", text, got, want)
@@ -77,7 +77,7 @@ func TestHTTPErrorsHaveTheirCause(t *testing.T) {
 	}
 }
 
-func TestLongTextsAreCut(t *testing.T) {
+func TestLongErrorTextsAreTruncated(t *testing.T) {
 	t.Parallel()
 	got := rpcFailure(status.Error(codes.Unavailable, strings.Repeat("ä", maxText)), "", "")
 	if len(got.Text) > maxText+4 || !strings.HasSuffix(got.Text, " ...") || strings.ContainsRune(got.Text, '\uFFFD') {

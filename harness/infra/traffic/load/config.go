@@ -117,8 +117,8 @@ func hostPort(s string) bool {
 }
 
 // settings returns the configuration as reported in the Hello line.
-func (c Config) settings() traffic.Settings {
-	return traffic.Settings{
+func (c Config) settings() traffic.LoadSettings {
+	return traffic.LoadSettings{
 		Transport: c.Transport, Target: c.Target, Rate: c.Rate, TimeoutNS: c.Timeout.Nanoseconds(), BinNS: c.Bin.Nanoseconds(),
 		MaxInFlight: c.MaxInFlight, KeepAlive: c.KeepAlive,
 	}

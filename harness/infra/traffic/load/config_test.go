@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestCommandLinesOfClients(t *testing.T) {
+func TestParseFlags(t *testing.T) {
 	t.Parallel()
 	env := map[string]string{"POD_NAME": "load-0", "POD_NAMESPACE": "demo", "POD_IP": "10.1.0.9", "ISTIOD": "istiod:15010"}
 	getenv := func(name string) string { return env[name] }

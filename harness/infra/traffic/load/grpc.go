@@ -92,7 +92,7 @@ func (t *grpcTransport) send(ctx context.Context) outcome {
 	if err != nil {
 		return outcome{failure: rpcFailure(err, get(echo.CauseKey), get(echo.VersionKey))}
 	}
-	return outcome{answer: recording.Answer{Version: get(echo.VersionKey), Hash: get(echo.HashKey), Pod: get(echo.PodKey)}}
+	return outcome{response: recording.PodResponses{Version: get(echo.VersionKey), Hash: get(echo.HashKey), Pod: get(echo.PodKey)}}
 }
 
 func (t *grpcTransport) close() { _ = t.conn.Close() }

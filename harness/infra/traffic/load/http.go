@@ -114,13 +114,13 @@ func (t *httpTransport) send(ctx context.Context) outcome {
 }
 
 func httpOutcome(resp *http.Response) outcome {
-	who := recording.Answer{Version: resp.Header.Get(echo.VersionKey), Hash: resp.Header.Get(echo.HashKey), Pod: resp.Header.Get(echo.PodKey)}
+	who := recording.PodResponses{Version: resp.Header.Get(echo.VersionKey), Hash: resp.Header.Get(echo.HashKey), Pod: resp.Header.Get(echo.PodKey)}
 	if resp.StatusCode == http.StatusOK && who.Pod != "" {
-		return outcome{answer: who}
+		return outcome{response: who}
 	}
 	cause := recording.Cause(resp.Header.Get(echo.CauseKey))
 	if cause == "" {
-		cause = recording.Other
+		cause = recording.OtherCause
 	}
 	return outcome{failure: recording.Failure{Cause: cause, Version: who.Version, Text: fmt.Sprintf("HTTP status %s of pod %q", resp.Status, who.Pod)}}
 }

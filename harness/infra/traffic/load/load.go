@@ -64,7 +64,7 @@ func run(ctx context.Context, cfg Config, record *traffic.Sink) error {
 	watching, stopWatching := context.WithCancel(context.WithoutCancel(ctx)) // until the last request has ended
 	defer stopWatching()
 	if cfg.Transport == GRPC {
-		w := newWatcher(cfg, record.Put)
+		w := newRouteWatcher(cfg, record.Put)
 		watch.Go(func() { w.run(watching) })
 		if err := w.await(ctx); err != nil {
 			return err
@@ -89,7 +89,7 @@ func run(ctx context.Context, cfg Config, record *traffic.Sink) error {
 }
 
 // await waits for the first weights.
-func (w *watcher) await(ctx context.Context) error {
+func (w *routeWatcher) await(ctx context.Context) error {
 	select {
 	case <-w.first:
 		return nil

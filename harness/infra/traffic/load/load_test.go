@@ -28,14 +28,14 @@ func TestEveryHTTPRequestIsCountedOnce(t *testing.T) {
 			if got.due != 420 || got.answered()+got.failed() != got.due || got.failures[recording.Injected] != got.failed() {
 				t.Errorf("%+v, want 420 requests, of which the server failed some: %v", got, texts(facts))
 			}
-			share(t, got.failed(), got.due, 0.3)
+			assertShare(t, got.failed(), got.due, 0.3)
 			last := facts[len(facts)-1].Traffic
 			if last == nil || last.Seq != 10 || last.ToNS-last.FromNS != (50*time.Millisecond).Nanoseconds() {
 				t.Errorf("last fact %+v, want bin 10 of the last 50 ms", last)
 			}
 			for _, f := range facts {
 				for _, a := range f.Traffic.Answers {
-					if a != (recording.Answer{Version: "v1", Hash: "abc", Pod: "app-1", N: a.N}) {
+					if a != (recording.PodResponses{Version: "v1", Hash: "abc", Pod: "app-1", N: a.N}) {
 						t.Errorf("answer %+v", a)
 					}
 				}
@@ -45,7 +45,7 @@ func TestEveryHTTPRequestIsCountedOnce(t *testing.T) {
 }
 
 // texts returns the recorded failures, formatted for test messages.
-func texts(facts []recording.Fact) (out []string) {
+func texts(facts []recording.Record) (out []string) {
 	for _, f := range facts {
 		if f.Traffic != nil {
 			for _, x := range f.Traffic.Failures {
@@ -76,7 +76,7 @@ func TestProxylessRequestsFollowTheWeights(t *testing.T) {
 
 	noFailures(t, facts)
 	before := sum(facts, 0, flip-500*time.Millisecond) // requests may be delayed on a busy machine
-	share(t, before.answers["v2"], before.due, 0.2)
+	assertShare(t, before.answers["v2"], before.due, 0.2)
 	if after := sum(facts, moved, always); after.answers["v2"] != after.due {
 		t.Errorf("after the change arrived: %+v", after)
 	}
@@ -88,7 +88,7 @@ func TestProxylessRequestsFollowTheWeights(t *testing.T) {
 }
 
 // firstBinOf returns the start of the first bin after from that only the given version served.
-func firstBinOf(facts []recording.Fact, from time.Duration, version string) time.Duration {
+func firstBinOf(facts []recording.Record, from time.Duration, version string) time.Duration {
 	for _, f := range facts {
 		b := f.Traffic
 		if b != nil && b.FromNS >= from.Nanoseconds() && len(b.Answers) == 1 && b.Answers[0].Version == version {
@@ -99,7 +99,7 @@ func firstBinOf(facts []recording.Fact, from time.Duration, version string) time
 }
 
 // samples lists delivered weights in order.
-func samples(facts []recording.Fact) (out []string) {
+func samples(facts []recording.Record) (out []string) {
 	for _, f := range facts {
 		if s := f.Sample; s != nil {
 			out = append(out, fmt.Sprint(s.Labels["route"], " ", s.Labels["target"], " ", s.Value))
@@ -108,7 +108,7 @@ func samples(facts []recording.Fact) (out []string) {
 	return out
 }
 
-func TestAStreamThatIstiodClosesForItsAgeIsALosslessGap(t *testing.T) {
+func TestMaxAgeReconnectIsALosslessGap(t *testing.T) {
 	t.Parallel()
 	stable, _ := pod(t, echo.Config{Pod: "app-1", Version: "v1"})
 	i := newIstiod(t, 400*time.Millisecond, split(100, 0, map[string][]string{"stable": {stable}}))
@@ -123,7 +123,7 @@ func TestAStreamThatIstiodClosesForItsAgeIsALosslessGap(t *testing.T) {
 			gaps++
 			// A busy machine may reconnect slowly, and the last gap may still be open.
 			soon := g.ToNS-g.FromNS < time.Second.Nanoseconds() && strings.Contains(g.Reason, "back after")
-			if g.Resource != recording.Delivered || g.Lossless != soon || g.ToNS <= g.FromNS || !strings.Contains(g.Reason, "max_age") {
+			if g.Resource != recording.DeliveredResource || g.Lossless != soon || g.ToNS <= g.FromNS || !strings.Contains(g.Reason, "max_age") {
 				t.Errorf("gap %+v", g)
 			}
 		}
@@ -148,7 +148,7 @@ func TestWithoutIstiodRequestsGoOnAndTheGapIsLossy(t *testing.T) {
 	time.Sleep(400 * time.Millisecond)
 	i.Set(split(0, 100, endpoints))
 	up := c.now()
-	i.again()
+	i.restart()
 	await.Until(t, "the new weights", func() bool { return len(samples(c.recorded())) == 5 })
 	facts := c.end()
 	noFailures(t, facts)
@@ -166,7 +166,7 @@ func TestWithoutIstiodRequestsGoOnAndTheGapIsLossy(t *testing.T) {
 	t.Error("no gap")
 }
 
-func TestARefusingServerCountsAsOverloadedByItsVersion(t *testing.T) {
+func TestOverloadIsAttributedToTheVersion(t *testing.T) {
 	t.Parallel()
 	cfg := echo.Config{Pod: "app-1", Version: "v1", Concurrency: 1, Work: 50 * time.Millisecond}
 	grpcAt, httpAt := pod(t, cfg)
@@ -189,7 +189,7 @@ func TestARefusingServerCountsAsOverloadedByItsVersion(t *testing.T) {
 
 func TestAServerThatHangsDoesNotStallTheSchedule(t *testing.T) {
 	t.Parallel()
-	at := hole(t)
+	at := hangingServer(t)
 	for _, tt := range []struct {
 		name        string
 		maxInFlight int
@@ -224,7 +224,7 @@ func TestAVersionWithoutEndpointsFailsItsShareAndNothingElse(t *testing.T) {
 	cfg := i.config(500)
 	cfg.Duration = time.Second
 	got := sum(begin(t, cfg).wait(), 0, always)
-	share(t, got.failures[recording.NoEndpoint], got.due, 0.2)
+	assertShare(t, got.failures[recording.NoEndpoint], got.due, 0.2)
 	if got.failed() != got.failures[recording.NoEndpoint] {
 		t.Errorf("%+v", got)
 	}
@@ -232,16 +232,16 @@ func TestAVersionWithoutEndpointsFailsItsShareAndNothingElse(t *testing.T) {
 
 func TestANewPodThatDoesNotListenIsRefused(t *testing.T) {
 	t.Parallel()
-	nobody := listen(t)
-	if err := nobody.Close(); err != nil {
+	closed := listen(t)
+	if err := closed.Close(); err != nil {
 		t.Fatal(err)
 	}
 	stable, _ := pod(t, echo.Config{Pod: "app-1", Version: "v1"})
-	i := newIstiod(t, 0, split(50, 50, map[string][]string{"stable": {stable}, "canary": {nobody.Addr().String()}}))
+	i := newIstiod(t, 0, split(50, 50, map[string][]string{"stable": {stable}, "canary": {closed.Addr().String()}}))
 	cfg := i.config(400)
 	cfg.Duration = time.Second
 	got := sum(begin(t, cfg).wait(), 0, always)
-	share(t, got.failures[recording.Refused], got.due, 0.5)
+	assertShare(t, got.failures[recording.Refused], got.due, 0.5)
 }
 
 func TestServicesInPlaceOfSubsetsAreNamedByTheirHost(t *testing.T) {
@@ -258,16 +258,16 @@ func TestServicesInPlaceOfSubsetsAreNamedByTheirHost(t *testing.T) {
 	}
 }
 
-func TestAClientThatNeverGetsRoutesSaysSo(t *testing.T) {
+func TestUnreachableTargetIsAnError(t *testing.T) {
 	t.Parallel()
-	nobody := listen(t)
-	if err := nobody.Close(); err != nil {
+	closed := listen(t)
+	if err := closed.Close(); err != nil {
 		t.Fatal(err)
 	}
-	i := &istiod{address: nobody.Addr().String()}
+	i := &istiod{address: closed.Addr().String()}
 	for want, cfg := range map[string]Config{
 		"delivered no routes to " + testHost: i.config(10),
-		"does not answer":                    httpConfig(nobody.Addr().String(), 10),
+		"does not answer":                    httpConfig(closed.Addr().String(), 10),
 	} {
 		ctx, cancel := context.WithTimeout(t.Context(), 150*time.Millisecond)
 		var out bytes.Buffer
@@ -280,20 +280,20 @@ func TestAClientThatNeverGetsRoutesSaysSo(t *testing.T) {
 }
 
 // failingWriter fails every write.
-type failing struct{}
+type failingWriter struct{}
 
-func (failing) Write([]byte) (int, error) { return 0, fmt.Errorf("nobody reads") }
+func (failingWriter) Write([]byte) (int, error) { return 0, fmt.Errorf("nobody reads") }
 
-func TestAClientWhoseRecordIsNotReadEnds(t *testing.T) {
+func TestRunFailsWhenOutputIsClosed(t *testing.T) {
 	t.Parallel()
 	_, at := pod(t, echo.Config{Pod: "app-1", Version: "v1"})
-	if err := Run(t.Context(), httpConfig(at, 100), failing{}); err == nil || !strings.Contains(err.Error(), "nobody reads") {
+	if err := Run(t.Context(), httpConfig(at, 100), failingWriter{}); err == nil || !strings.Contains(err.Error(), "nobody reads") {
 		t.Errorf("error %v", err)
 	}
 }
 
 // Not parallel: it counts goroutines.
-func TestNothingIsLeftOfAClient(t *testing.T) {
+func TestClientLeaksNoGoroutines(t *testing.T) {
 	before := runtime.NumGoroutine()
 	t.Run("load", func(t *testing.T) {
 		grpcAt, httpAt := pod(t, echo.Config{Pod: "app-1", Version: "v1", OnTerm: echo.Drain})

@@ -23,7 +23,7 @@ const (
 )
 
 // longTimeout is the request timeout for tests that must never hit it.
-const patience = time.Hour
+const longTimeout = time.Hour
 
 func listen(t testing.TB) net.Listener {
 	t.Helper()
@@ -72,7 +72,7 @@ func newIstiod(t testing.TB, maxAge time.Duration, state xdstest.State) *istiod 
 }
 
 // restart serves again at the same address.
-func (i *istiod) again() {
+func (i *istiod) restart() {
 	i.t.Helper()
 	on, err := net.Listen("tcp", i.address)
 	if err != nil {
@@ -85,21 +85,21 @@ func (i *istiod) again() {
 // drills do.
 func split(stable, canary uint32, endpoints map[string][]string) xdstest.State {
 	return xdstest.State{Endpoints: endpoints, Routes: []xdstest.Route{
-		{Name: "keep", Never: true, Weights: map[string]uint32{"stable": 50, "canary": 50}},
+		{Name: "keep", NeverMatches: true, Weights: map[string]uint32{"stable": 50, "canary": 50}},
 		{Name: "primary", Weights: map[string]uint32{"stable": stable, "canary": canary}},
 	}}
 }
 
 func (i *istiod) config(rate float64) Config {
 	return Config{
-		Client: GRPC, Transport: GRPC, Target: net.JoinHostPort(testHost, testPort), Rate: rate, Timeout: patience, MaxInFlight: 10_000,
+		Client: GRPC, Transport: GRPC, Target: net.JoinHostPort(testHost, testPort), Rate: rate, Timeout: longTimeout, MaxInFlight: 10_000,
 		Bin: 100 * time.Millisecond, Istiod: i.address, Namespace: "demo", Pod: "load-0", IP: "127.0.0.1",
 	}
 }
 
 func httpConfig(address string, rate float64) Config {
 	return Config{
-		Client: HTTP, Transport: HTTP, Target: "http://" + address + "/", Rate: rate, Timeout: patience, MaxInFlight: 10_000,
+		Client: HTTP, Transport: HTTP, Target: "http://" + address + "/", Rate: rate, Timeout: longTimeout, MaxInFlight: 10_000,
 		Bin: 100 * time.Millisecond,
 	}
 }
@@ -108,19 +108,19 @@ func httpConfig(address string, rate float64) Config {
 type client struct {
 	t    testing.TB
 	base time.Time
-	tap  *traffic.Tap
+	tap  *traffic.OutputReader
 	stop context.CancelFunc
 	done sync.WaitGroup
 
 	mu    sync.Mutex
-	facts []recording.Fact
+	facts []recording.Record
 }
 
 // begin starts a client and returns when its schedule starts.
 func begin(t testing.TB, cfg Config) *client {
 	t.Helper()
 	c := &client{t: t, base: time.Now()}
-	c.tap = traffic.NewTap(traffic.TapConfig{Client: cfg.Client, Base: c.base, Now: time.Now}, func(f recording.Fact) {
+	c.tap = traffic.NewOutputReader(traffic.OutputReaderConfig{Client: cfg.Client, Base: c.base, Now: time.Now}, func(f recording.Record) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.facts = append(c.facts, f)
@@ -148,14 +148,14 @@ func begin(t testing.TB, cfg Config) *client {
 }
 
 // end stops the client and returns what was recorded.
-func (c *client) end() []recording.Fact {
+func (c *client) end() []recording.Record {
 	c.t.Helper()
 	c.stop()
 	return c.wait()
 }
 
 // wait waits for the client to finish and returns its records.
-func (c *client) wait() []recording.Fact {
+func (c *client) wait() []recording.Record {
 	c.t.Helper()
 	c.done.Wait()
 	if err := c.tap.Close(); err != nil {
@@ -165,7 +165,7 @@ func (c *client) wait() []recording.Fact {
 }
 
 // recorded returns the records so far.
-func (c *client) recorded() []recording.Fact {
+func (c *client) recorded() []recording.Record {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.facts
@@ -197,7 +197,7 @@ func (c counts) failed() (n int64) {
 }
 
 // sum adds up the bins that lie within an interval.
-func sum(facts []recording.Fact, from, to time.Duration) counts {
+func sum(facts []recording.Record, from, to time.Duration) counts {
 	out := counts{answers: map[string]int64{}, failures: map[recording.Cause]int64{}}
 	for _, f := range facts {
 		b := f.Traffic
@@ -220,7 +220,7 @@ const always = time.Duration(math.MaxInt64)
 
 // assertShare fails the test if n of total is more than five standard deviations from the share p.
 // That happens by chance once in two million times.
-func share(t *testing.T, n, total int64, p float64) {
+func assertShare(t *testing.T, n, total int64, p float64) {
 	t.Helper()
 	sd := math.Sqrt(p * (1 - p) * float64(total))
 	if math.Abs(float64(n)-p*float64(total)) > 5*sd {
@@ -228,7 +228,7 @@ func share(t *testing.T, n, total int64, p float64) {
 	}
 }
 
-func noFailures(t *testing.T, facts []recording.Fact) {
+func noFailures(t *testing.T, facts []recording.Record) {
 	t.Helper()
 	for _, f := range facts {
 		if f.Traffic != nil {
@@ -240,7 +240,7 @@ func noFailures(t *testing.T, facts []recording.Fact) {
 }
 
 // hangingServer accepts connections and never responds.
-func hole(t testing.TB) string {
+func hangingServer(t testing.TB) string {
 	t.Helper()
 	on := listen(t)
 	server := &http.Server{Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })}

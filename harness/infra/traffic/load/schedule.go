@@ -49,8 +49,8 @@ func (s *schedule) run(ctx context.Context) {
 			s.flights.Wait()
 			return
 		}
-		s.bins.passed(at)
-		timer.Reset(s.wake(k, at) - time.Since(s.start))
+		s.bins.advance(at)
+		timer.Reset(s.nextWakeup(k, at) - time.Since(s.start))
 	}
 }
 
@@ -61,7 +61,7 @@ func (s *schedule) due(k int64) time.Duration {
 
 // nextWakeup returns the time of the next request, bin boundary or end of the run. It adds a
 // nanosecond because run handles only times strictly before now.
-func (s *schedule) wake(k int64, at time.Duration) time.Duration {
+func (s *schedule) nextWakeup(k int64, at time.Duration) time.Duration {
 	next := min(s.due(k), at-at%s.cfg.Bin+s.cfg.Bin)
 	if s.cfg.Duration > 0 {
 		next = min(next, s.cfg.Duration)

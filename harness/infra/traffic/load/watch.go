@@ -30,8 +30,8 @@ const (
 	keepaliveTimeout = 10 * time.Second
 	// Backoff for reconnecting to istiod. The minimum is short enough that a stream closed at the
 	// maximum connection age is back within a second.
-	firstRetry = 50 * time.Millisecond
-	lastRetry  = 5 * time.Second
+	minBackoff = 50 * time.Millisecond
+	maxBackoff = 5 * time.Second
 )
 
 // routes holds weights in percent, by route and target. A target removed from its route stays, with
@@ -40,7 +40,7 @@ type routes map[string]map[string]float64
 
 // routeWatcher reports the route weights that istiod delivers. It uses a separate xDS stream from
 // the channel that sends requests, so a reported weight does not prove that requests follow it.
-type watcher struct {
+type routeWatcher struct {
 	cfg   Config
 	emit  func(traffic.Line)
 	first chan struct{} // closed when the first weights arrive
@@ -48,31 +48,31 @@ type watcher struct {
 	known routes // nil before the first response
 }
 
-func newWatcher(cfg Config, emit func(traffic.Line)) *watcher {
-	return &watcher{cfg: cfg, emit: emit, first: make(chan struct{})}
+func newRouteWatcher(cfg Config, emit func(traffic.Line)) *routeWatcher {
+	return &routeWatcher{cfg: cfg, emit: emit, first: make(chan struct{})}
 }
 
 // run watches until ctx ends.
-func (w *watcher) run(ctx context.Context) {
-	pause := firstRetry
+func (w *routeWatcher) run(ctx context.Context) {
+	pause := minBackoff
 	for ctx.Err() == nil {
 		worked, err := w.stream(ctx)
 		if worked {
-			pause = firstRetry
+			pause = minBackoff
 			if ctx.Err() == nil {
-				text := cut(err.Error())
-				w.emit(traffic.Line{Stream: &traffic.Stream{AtNS: time.Now().UnixNano(), Reason: text, Planned: strings.Contains(text, "max_age")}})
+				text := truncate(err.Error())
+				w.emit(traffic.Line{Stream: &traffic.StreamEvent{AtNS: time.Now().UnixNano(), Reason: text, MaxAgeReached: strings.Contains(text, "max_age")}})
 			}
 		}
 		// Jitter keeps clients from reconnecting all at once.
 		_ = sleep(ctx, pause/2+rand.N(pause/2))
-		pause = min(2*pause, lastRetry)
+		pause = min(2*pause, maxBackoff)
 	}
 }
 
 // stream connects and reads responses until the stream ends. worked reports whether any response
 // arrived.
-func (w *watcher) stream(ctx context.Context) (worked bool, err error) {
+func (w *routeWatcher) stream(ctx context.Context) (worked bool, err error) {
 	conn, err := grpc.NewClient("passthrough:///"+w.cfg.Istiod, grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: keepaliveTime, Timeout: keepaliveTimeout}))
 	if err != nil {
@@ -83,28 +83,28 @@ func (w *watcher) stream(ctx context.Context) (worked bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	ask, err := w.request()
+	req, err := w.request()
 	if err != nil {
 		return false, err
 	}
 	for {
-		if err := ads.Send(ask); err != nil && !worked {
+		if err := ads.Send(req); err != nil && !worked {
 			return worked, err // on a working stream, Recv returns the more useful error
 		}
-		answer, err := ads.Recv()
+		resp, err := ads.Recv()
 		if err != nil {
 			return worked, err
 		}
-		w.answer(answer, time.Now(), !worked)
+		w.handleResponse(resp, time.Now(), !worked)
 		worked = true
-		ask = &discovery.DiscoveryRequest{
-			TypeUrl: routeType, ResourceNames: ask.ResourceNames, VersionInfo: answer.VersionInfo, ResponseNonce: answer.Nonce,
+		req = &discovery.DiscoveryRequest{
+			TypeUrl: routeType, ResourceNames: req.ResourceNames, VersionInfo: resp.VersionInfo, ResponseNonce: resp.Nonce,
 		}
 	}
 }
 
 // request returns a discovery request for only the target's routes.
-func (w *watcher) request() (*discovery.DiscoveryRequest, error) {
+func (w *routeWatcher) request() (*discovery.DiscoveryRequest, error) {
 	id, about := w.cfg.node()
 	fields := map[string]any{}
 	for k, v := range about {
@@ -126,14 +126,14 @@ func (w *watcher) request() (*discovery.DiscoveryRequest, error) {
 
 // handleResponse emits the weights that changed. As in gRPC, a response without routes changes
 // nothing.
-func (w *watcher) answer(a *discovery.DiscoveryResponse, at time.Time, begins bool) {
+func (w *routeWatcher) handleResponse(a *discovery.DiscoveryResponse, at time.Time, begins bool) {
 	got, err := w.decode(a)
 	var changed routes
 	if err == nil {
-		changed = w.learn(got)
+		changed = w.update(got)
 	}
 	if begins {
-		w.emit(traffic.Line{Stream: &traffic.Stream{AtNS: at.UnixNano(), Up: true, Same: err == nil && len(changed) == 0}})
+		w.emit(traffic.Line{Stream: &traffic.StreamEvent{AtNS: at.UnixNano(), Up: true, SameWeights: err == nil && len(changed) == 0}})
 	}
 	for _, name := range slices.Sorted(maps.Keys(changed)) {
 		w.emit(traffic.Line{Weights: &traffic.Weights{AtNS: at.UnixNano(), Route: name, Percent: changed[name]}})
@@ -141,7 +141,7 @@ func (w *watcher) answer(a *discovery.DiscoveryResponse, at time.Time, begins bo
 }
 
 // update stores the weights and returns the routes that changed.
-func (w *watcher) learn(got routes) routes {
+func (w *routeWatcher) update(got routes) routes {
 	began := w.known == nil
 	changed := routes{}
 	for name, old := range w.known {
@@ -170,7 +170,7 @@ func (w *watcher) learn(got routes) routes {
 var errNoRoutes = errors.New("no routes to the target")
 
 // decode reads the weights of all routes to the target.
-func (w *watcher) decode(a *discovery.DiscoveryResponse) (routes, error) {
+func (w *routeWatcher) decode(a *discovery.DiscoveryResponse) (routes, error) {
 	host, _, err := net.SplitHostPort(w.cfg.Target)
 	if err != nil {
 		return nil, err

@@ -159,7 +159,7 @@ func inFlight(t *testing.T, env ...string) (before, after, exit int) {
 	return first, second, s.exitCode()
 }
 
-func TestSIGTERMDoesWhatTheServerWasTold(t *testing.T) {
+func TestSIGTERMFollowsOnTerm(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name          string
@@ -182,11 +182,11 @@ func TestSIGTERMDoesWhatTheServerWasTold(t *testing.T) {
 
 // record collects the records of a running client.
 type record struct {
-	tap  *traffic.Tap
+	tap  *traffic.OutputReader
 	done sync.WaitGroup
 
 	mu    sync.Mutex
-	facts []recording.Fact
+	facts []recording.Record
 }
 
 // logDelay is the allowed delay of a line. It is generous because tests run in parallel and
@@ -196,7 +196,7 @@ const logDelay = 20 * time.Second
 func tap(t testing.TB, client string, from io.Reader) *record {
 	t.Helper()
 	r := &record{}
-	r.tap = traffic.NewTap(traffic.TapConfig{Client: client, Base: time.Now(), Now: time.Now, Delay: logDelay}, func(f recording.Fact) {
+	r.tap = traffic.NewOutputReader(traffic.OutputReaderConfig{Client: client, Base: time.Now(), Now: time.Now, MaxDelay: logDelay}, func(f recording.Record) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.facts = append(r.facts, f)
@@ -255,7 +255,7 @@ func proxyless(t testing.TB, grpcAt string, more ...string) (*program, *record) 
 	return p, tap(t, "grpc", p.out)
 }
 
-func TestSIGTERMEndsAClientWithAWholeRecord(t *testing.T) {
+func TestLoadOutputIsCompleteAfterSIGTERM(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, "WORK=100ms")
 	grpc, rpcs := proxyless(t, s.grpcAt)
@@ -272,7 +272,7 @@ func TestSIGTERMEndsAClientWithAWholeRecord(t *testing.T) {
 	}
 }
 
-func TestAServerThatExitsLosesWhatWasInFlightAndRefusesTheRest(t *testing.T) {
+func TestServerExitResetsAndRefusesRequests(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, "ON_TERM=exit", "WORK=100ms")
 	client, r := proxyless(t, s.grpcAt)
@@ -313,10 +313,10 @@ func fleet(t testing.TB, n int, mesh xdstest.Mesh, rest ...string) (*program, *r
 // awaitOpen waits until n proxies are connected.
 func (r *record) awaitOpen(t testing.TB, n int64) {
 	t.Helper()
-	await.Until(t, fmt.Sprint(n, " connected proxies"), func() bool { return r.tap.Fleet().Open >= n })
+	await.Until(t, fmt.Sprint(n, " connected proxies"), func() bool { return r.tap.FleetTotals().Open >= n })
 }
 
-func TestSIGTERMEndsAFleetWithAWholeRecord(t *testing.T) {
+func TestFleetOutputIsCompleteAfterSIGTERM(t *testing.T) {
 	t.Parallel()
 	p, r, all := fleet(t, 2, xdstest.Mesh{"a.demo"}, "-proxies", "40")
 	r.awaitOpen(t, 40)
@@ -324,7 +324,7 @@ func TestSIGTERMEndsAFleetWithAWholeRecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.awaitOpen(t, 50)
-	if open := all[0].Open() + all[1].Open(); open != 50 {
+	if open := all[0].OpenStreams() + all[1].OpenStreams(); open != 50 {
 		t.Errorf("%d streams, want 50", open)
 	}
 	p.term()
@@ -332,7 +332,7 @@ func TestSIGTERMEndsAFleetWithAWholeRecord(t *testing.T) {
 	if err := r.tap.Close(); err != nil {
 		t.Error(err)
 	}
-	if totals := r.tap.Fleet(); p.exitCode() != 0 || totals.Proxies != 50 || totals.Connects-totals.Closes != totals.Open {
+	if totals := r.tap.FleetTotals(); p.exitCode() != 0 || totals.Proxies != 50 || totals.Connects-totals.Closes != totals.Open {
 		t.Errorf("exit code %d, %+v", p.exitCode(), totals)
 	}
 }

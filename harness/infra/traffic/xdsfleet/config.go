@@ -58,15 +58,15 @@ type Config struct {
 	// Identify makes each stream request the replica's name.
 	Identify bool
 	// ProxyVersion is the version that the proxies report. istiod counts connections by it.
-	Cohort string
+	ProxyVersion string
 	// Namespace is the namespace that the proxies report.
 	Namespace string
 	// Ramp is the time over which the proxies start.
-	Over time.Duration
+	Ramp time.Duration
 	// Synchronized stops proxies from closing connections themselves. Without it, each closes its
 	// first connection after a random remaining lifetime, which staggers ages as in a long-running
 	// mesh.
-	Together bool
+	Synchronized bool
 	// Age and Grace must match istiod's settings. Lifetimes are drawn from 0.9 to 1.1 times Age,
 	// plus Grace unless CloseOnGoAway is set.
 	Age, Grace time.Duration
@@ -78,7 +78,7 @@ type Config struct {
 }
 
 // maxProxies limits proxy IDs, which are encoded in their IP addresses.
-const mostProxies = 1 << 20
+const maxProxies = 1 << 20
 
 // Parse parses the command line and prints errors and help to usage. It returns flag.ErrHelp if
 // help was requested.
@@ -91,10 +91,10 @@ func Parse(args []string, usage io.Writer) (Config, error) {
 	f.IntVar(&c.First, "first", 0, "number of the first proxy: fleets of one recording must not share any")
 	f.StringVar(&c.Istiod, "istiod", "", "HOST:PORT of plaintext xDS (default: of a replica that is ready, as told on standard input)")
 	f.BoolVar(&c.Identify, "identify", false, "ask each replica for its name, which istiod tells only with ENABLE_DEBUG_ENDPOINT_AUTH=false")
-	f.StringVar(&c.Cohort, "cohort", "fleet", "version that the proxies say they have: the label of pilot_xds")
+	f.StringVar(&c.ProxyVersion, "cohort", "fleet", "version that the proxies say they have: the label of pilot_xds")
 	f.StringVar(&c.Namespace, "namespace", "mesh", "namespace that the proxies say they are in")
-	f.DurationVar(&c.Over, "over", 0, "how long it takes until all have begun, evenly")
-	f.BoolVar(&c.Together, "together", false, "connections that begin together end together (default: as after a long time)")
+	f.DurationVar(&c.Ramp, "over", 0, "how long it takes until all have begun, evenly")
+	f.BoolVar(&c.Synchronized, "together", false, "connections that begin together end together (default: as after a long time)")
 	f.DurationVar(&c.Age, "age", 0, "istiod's keepaliveMaxServerConnectionAge; needed without -together")
 	f.DurationVar(&c.Grace, "grace", 11*time.Second, "how long after its age istiod cuts off a proxy that waits")
 	f.BoolVar(&c.CloseOnGoAway, "close-on-goaway", false, "leave when asked to (default: wait to be cut off, as pilot-agent)")
@@ -117,16 +117,16 @@ func (c Config) check() error {
 		}
 	}
 	need(c.Client != "", "-client is empty")
-	need(c.Proxies > 0 && c.Proxies <= mostProxies, "-proxies is %d, want 1 to %d", c.Proxies, mostProxies)
-	need(c.First >= 0 && c.First <= mostProxies-c.Proxies, "-first is %d, want 0 to %d", c.First, mostProxies-c.Proxies)
+	need(c.Proxies > 0 && c.Proxies <= maxProxies, "-proxies is %d, want 1 to %d", c.Proxies, maxProxies)
+	need(c.First >= 0 && c.First <= maxProxies-c.Proxies, "-first is %d, want 0 to %d", c.First, maxProxies-c.Proxies)
 	if c.Istiod != "" {
 		host, port, err := net.SplitHostPort(c.Istiod)
 		need(err == nil && host != "" && port != "", "-istiod is %q, want HOST:PORT", c.Istiod)
 	}
-	need(c.Cohort != "", "-cohort is empty")
+	need(c.ProxyVersion != "", "-cohort is empty")
 	need(c.Namespace != "" && !strings.ContainsAny(c.Namespace, "~."), "-namespace is %q, want a namespace", c.Namespace)
-	need(c.Over >= 0, "-over is %v", c.Over)
-	need(c.Age > 0 || c.Together && c.Age == 0, "-age is %v, want more than 0, or -together", c.Age)
+	need(c.Ramp >= 0, "-over is %v", c.Ramp)
+	need(c.Age > 0 || c.Synchronized && c.Age == 0, "-age is %v, want more than 0, or -together", c.Age)
 	need(c.Grace >= 0, "-grace is %v", c.Grace)
 	if len(wrong) == 0 {
 		return nil
@@ -137,7 +137,7 @@ func (c Config) check() error {
 // settings returns the configuration as reported in the Hello line.
 func (c Config) settings() traffic.FleetSettings {
 	return traffic.FleetSettings{
-		Proxies: c.Proxies, Cohort: c.Cohort, Istiod: c.Istiod, OverNS: c.Over.Nanoseconds(), Together: c.Together,
+		Proxies: c.Proxies, ProxyVersion: c.ProxyVersion, Istiod: c.Istiod, RampNS: c.Ramp.Nanoseconds(), Synchronized: c.Synchronized,
 		AgeNS: c.Age.Nanoseconds(), GraceNS: c.Grace.Nanoseconds(), CloseOnGoAway: c.CloseOnGoAway, Seed: c.Seed,
 	}
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // controlLine is one JSON line of the fleet's standard input.
-type order struct {
+type controlLine struct {
 	// Ready are the replicas that new connections may choose, as NAME=HOST:PORT.
 	Ready *[]string `json:"ready"`
 	// Grow is the number of proxies to add, evenly over the duration Over.
@@ -32,8 +32,8 @@ type command struct {
 type replica struct{ name, addr string }
 
 // parseCommand parses one line strictly, because the fleet and the runner are the same version.
-func parseOrder(raw []byte) (command, error) {
-	var o order
+func parseCommand(raw []byte) (command, error) {
+	var o controlLine
 	d := json.NewDecoder(bytes.NewReader(raw))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&o); err != nil {
@@ -49,8 +49,8 @@ func parseOrder(raw []byte) (command, error) {
 		ready, err := parseReady(*o.Ready)
 		return command{ready: ready, setReady: true}, err
 	}
-	if o.Grow < 1 || o.Grow > mostProxies {
-		return command{}, fmt.Errorf("neither ready nor grow by 1 to %d", mostProxies)
+	if o.Grow < 1 || o.Grow > maxProxies {
+		return command{}, fmt.Errorf("neither ready nor grow by 1 to %d", maxProxies)
 	}
 	c := command{grow: o.Grow}
 	if o.Over != "" {
@@ -85,14 +85,14 @@ func parseReady(list []string) ([]replica, error) {
 
 // readCommands passes each command to take until the input ends, a line is invalid, or take returns
 // false. EOF is not an error.
-func readOrders(from io.Reader, take func(command) bool) error {
+func readCommands(from io.Reader, take func(command) bool) error {
 	lines := bufio.NewScanner(from)
 	lines.Buffer(nil, 1<<20)
 	for lines.Scan() {
 		if len(bytes.TrimSpace(lines.Bytes())) == 0 {
 			continue
 		}
-		c, err := parseOrder(lines.Bytes())
+		c, err := parseCommand(lines.Bytes())
 		if err != nil {
 			return fmt.Errorf("standard input has %.120q: %w", lines.Text(), err)
 		}

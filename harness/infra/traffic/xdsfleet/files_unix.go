@@ -13,15 +13,15 @@ const spareFiles = 100
 
 // checkFileLimit returns an error if the open file limit is too low for the proxies. Go has already
 // raised the soft limit to the hard limit (os/rlimit.go, go1.26).
-func enoughFiles(proxies int) error {
+func checkFileLimit(proxies int) error {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		return fmt.Errorf("asking how many files may be open: %w", err)
 	}
-	return fitsFiles(proxies, uint64(limit.Cur))
+	return checkFilesFit(proxies, uint64(limit.Cur))
 }
 
-func fitsFiles(proxies int, limit uint64) error {
+func checkFilesFit(proxies int, limit uint64) error {
 	if need := uint64(proxies + spareFiles); limit < need {
 		return fmt.Errorf("%d proxies need %d open files, and %d are allowed: raise the limit with `ulimit -n %d`", proxies, need, limit, need)
 	}

@@ -32,12 +32,12 @@ func Run(ctx context.Context, cfg Config, control io.Reader, out io.Writer) erro
 	if err := cfg.check(); err != nil {
 		return err
 	}
-	if err := enoughFiles(cfg.Proxies); err != nil {
+	if err := checkFileLimit(cfg.Proxies); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	record := traffic.NewSink(out, func(err error) { cancel(failure{err}) })
+	record := traffic.NewSink(out, func(err error) { cancel(fatalError{err}) })
 	commands := make(chan command)
 	go func() {
 		take := func(c command) bool {
@@ -48,21 +48,21 @@ func Run(ctx context.Context, cfg Config, control io.Reader, out io.Writer) erro
 				return false
 			}
 		}
-		if err := readOrders(control, take); err != nil {
-			cancel(failure{err})
+		if err := readCommands(control, take); err != nil {
+			cancel(fatalError{err})
 		}
 	}()
 	f := &fleet{cfg: cfg, next: cfg.First}
 	err := f.run(ctx, commands, record.Put)
 	record.Close()
-	if broken, ok := errors.AsType[failure](context.Cause(ctx)); ok {
+	if broken, ok := errors.AsType[fatalError](context.Cause(ctx)); ok {
 		return broken.error
 	}
 	return err
 }
 
 // fatalError is a cancellation cause that makes Run fail.
-type failure struct{ error }
+type fatalError struct{ error }
 
 func (f *fleet) run(ctx context.Context, commands <-chan command, put func(traffic.Line)) error {
 	f.pick = service(f.cfg.Istiod)
@@ -81,8 +81,8 @@ func (f *fleet) run(ctx context.Context, commands <-chan command, put func(traff
 	writer.Go(func() { f.journal.run(writing) })
 
 	ctx, leave := context.WithCancelCause(ctx)
-	f.begin(ctx, f.cfg.Proxies, f.cfg.Over, !f.cfg.Together)
-	err := f.obey(ctx, commands)
+	f.startProxies(ctx, f.cfg.Proxies, f.cfg.Ramp, !f.cfg.Synchronized)
+	err := f.runCommands(ctx, commands)
 
 	leave(err)
 	f.proxies.Wait()
@@ -112,11 +112,11 @@ func (f *fleet) awaitReady(ctx context.Context, commands <-chan command) error {
 }
 
 // runCommands executes commands until ctx ends.
-func (f *fleet) obey(ctx context.Context, commands <-chan command) error {
+func (f *fleet) runCommands(ctx context.Context, commands <-chan command) error {
 	for {
 		select {
 		case <-ctx.Done():
-			if broken, ok := errors.AsType[failure](context.Cause(ctx)); ok {
+			if broken, ok := errors.AsType[fatalError](context.Cause(ctx)); ok {
 				return broken.error
 			}
 			return nil
@@ -131,13 +131,13 @@ func (f *fleet) obey(ctx context.Context, commands <-chan command) error {
 func (f *fleet) do(ctx context.Context, c command) error {
 	if !c.setReady {
 		all := f.next - f.cfg.First + c.grow
-		if f.next+c.grow > mostProxies {
-			return fmt.Errorf("the fleet is to grow to %d proxies from number %d on, want up to %d", all, f.cfg.First, mostProxies)
+		if f.next+c.grow > maxProxies {
+			return fmt.Errorf("the fleet is to grow to %d proxies from number %d on, want up to %d", all, f.cfg.First, maxProxies)
 		}
-		if err := enoughFiles(all); err != nil {
+		if err := checkFileLimit(all); err != nil {
 			return err
 		}
-		f.begin(ctx, c.grow, c.over, false)
+		f.startProxies(ctx, c.grow, c.over, false)
 		return nil
 	}
 	if f.ready == nil {
@@ -149,7 +149,7 @@ func (f *fleet) do(ctx context.Context, c command) error {
 
 // startProxies starts n proxies evenly over a period, without waiting for them. If staggered is
 // true, each closes its first connection after a random remaining lifetime.
-func (f *fleet) begin(ctx context.Context, n int, over time.Duration, rests bool) {
+func (f *fleet) startProxies(ctx context.Context, n int, over time.Duration, staggered bool) {
 	first, start := f.next, time.Now()
 	f.next += n
 	f.proxies.Go(func() {
@@ -158,21 +158,21 @@ func (f *fleet) begin(ctx context.Context, n int, over time.Duration, rests bool
 			if ctx.Err() != nil {
 				return
 			}
-			p := f.proxy(first+i, rests)
+			p := f.proxy(first+i, staggered)
 			f.proxies.Go(func() { p.run(ctx) })
 		}
 	})
 }
 
 // proxy returns a new proxy with its own random source.
-func (f *fleet) proxy(number int, rests bool) *proxy {
+func (f *fleet) proxy(number int, staggered bool) *proxy {
 	p := &proxy{
 		cfg: &f.cfg, journal: f.journal, pick: f.pick, number: number,
-		random: rand.New(rand.NewPCG(f.cfg.Seed, uint64(number))), config: config{},
+		random: rand.New(rand.NewPCG(f.cfg.Seed, uint64(number))), config: resourcesByType{},
 	}
-	if rests {
-		least, most := f.cfg.lives()
-		p.rest = rest(least, most, p.random)
+	if staggered {
+		shortest, most := f.cfg.lifetimeRange()
+		p.firstLifetime = randomRemainingLifetime(shortest, most, p.random)
 	}
 	return p
 }

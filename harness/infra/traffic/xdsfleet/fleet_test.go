@@ -23,17 +23,17 @@ import (
 func TestEveryProxyIsConnectedAndTheRecordAddsUp(t *testing.T) {
 	t.Parallel()
 	all, ready := replicas(t, 3, 0, 0, "a.demo", "b.demo")
-	r := startFleet(t, Config{Proxies: 60, Together: true, Seed: 1}, ready)
+	r := startFleet(t, Config{Proxies: 60, Synchronized: true, Seed: 1}, ready)
 	r.await(60, recording.Connected)
-	r.order(`{"grow":30,"over":"100ms"}`)
+	r.sendCommand(`{"grow":30,"over":"100ms"}`)
 	connected := r.await(90, recording.Connected)
 	counts := map[string]int{}
 	for _, e := range connected {
 		counts[e.Replica]++
 	}
 	for _, x := range all {
-		if x.Open() != counts[x.Name] || counts[x.Name] == 0 {
-			t.Errorf("%s has %d streams, the record says %d", x.Name, x.Open(), counts[x.Name])
+		if x.OpenStreams() != counts[x.Name] || counts[x.Name] == 0 {
+			t.Errorf("%s has %d streams, the record says %d", x.Name, x.OpenStreams(), counts[x.Name])
 		}
 	}
 	totals := r.end()
@@ -43,10 +43,10 @@ func TestEveryProxyIsConnectedAndTheRecordAddsUp(t *testing.T) {
 	}
 }
 
-func TestAProxyThatWaitsIsAskedToLeaveAndThenCutOff(t *testing.T) {
+func TestProxyStaysAfterGoAwayUntilClosed(t *testing.T) {
 	t.Parallel()
 	_, ready := replicas(t, 2, 300*time.Millisecond, 100*time.Millisecond, "a.demo")
-	r := startFleet(t, Config{Proxies: 20, Together: true, Seed: 1}, ready)
+	r := startFleet(t, Config{Proxies: 20, Synchronized: true, Seed: 1}, ready)
 	asked := r.await(20, recording.GoAway)[:20]
 	closed := r.await(20, recording.Closed)[:20]
 	r.await(40, recording.Connected)
@@ -67,12 +67,12 @@ func TestAProxyThatWaitsIsAskedToLeaveAndThenCutOff(t *testing.T) {
 	}
 }
 
-func TestAProxyThatDoesNotWaitLeavesWhenItIsAsked(t *testing.T) {
+func TestCloseOnGoAway(t *testing.T) {
 	t.Parallel()
-	_, ready := replicas(t, 2, 300*time.Millisecond, patience, "a.demo")
-	r := startFleet(t, Config{Proxies: 10, Together: true, CloseOnGoAway: true, Seed: 1}, ready)
+	_, ready := replicas(t, 2, 300*time.Millisecond, longTimeout, "a.demo")
+	r := startFleet(t, Config{Proxies: 10, Synchronized: true, CloseOnGoAway: true, Seed: 1}, ready)
 	for _, e := range r.await(10, recording.Closed) {
-		if e.Code != "" || e.Text != errAsked.Error() {
+		if e.Code != "" || e.Text != errGoAway.Error() {
 			t.Errorf("%+v", e)
 		}
 	}
@@ -84,9 +84,9 @@ func TestAProxyThatDoesNotWaitLeavesWhenItIsAsked(t *testing.T) {
 func TestConnectionsToAReplicaThatDiesAreLostAndGoToOthers(t *testing.T) {
 	t.Parallel()
 	all, ready := replicas(t, 2, 0, 0, "a.demo")
-	r := startFleet(t, Config{Proxies: 20, Together: true, Seed: 1}, ready)
+	r := startFleet(t, Config{Proxies: 20, Synchronized: true, Seed: 1}, ready)
 	r.await(20, recording.Connected)
-	lost := all[0].Open()
+	lost := all[0].OpenStreams()
 	all[0].Stop()
 	for _, e := range r.await(lost, recording.Closed) {
 		if e.Replica != "istiod-0" || e.Code != "Unavailable" {
@@ -94,7 +94,7 @@ func TestConnectionsToAReplicaThatDiesAreLostAndGoToOthers(t *testing.T) {
 		}
 	}
 	_, addr, _ := strings.Cut(strings.Trim(strings.Split(ready, ",")[1], `"]}`), "=")
-	r.order(`{"ready":["istiod-1=` + addr + `"]}`)
+	r.sendCommand(`{"ready":["istiod-1=` + addr + `"]}`)
 	connected := r.await(20+lost, recording.Connected)
 	for _, e := range connected[20:] {
 		if e.Replica != "istiod-1" {
@@ -106,10 +106,10 @@ func TestConnectionsToAReplicaThatDiesAreLostAndGoToOthers(t *testing.T) {
 	}
 }
 
-func TestAReplicaThatDrainsAsksAllToLeave(t *testing.T) {
+func TestDrainingReplicaSendsGoAway(t *testing.T) {
 	t.Parallel()
 	all, ready := replicas(t, 1, 0, 0, "a.demo")
-	r := startFleet(t, Config{Proxies: 5, Together: true, Seed: 1}, ready)
+	r := startFleet(t, Config{Proxies: 5, Synchronized: true, Seed: 1}, ready)
 	r.await(5, recording.Connected)
 	go all[0].Drain()
 	r.await(5, recording.GoAway)
@@ -125,17 +125,17 @@ func TestAReplicaThatDrainsAsksAllToLeave(t *testing.T) {
 	r.end()
 }
 
-func TestRefusalsAreCountedWithTheirCodes(t *testing.T) {
+func TestRejectionsAreRecordedWithCodes(t *testing.T) {
 	t.Parallel()
 	all, ready := replicas(t, 1, 0, 0)
 	var refused atomic.Int64
-	all[0].Refuse = func() error {
+	all[0].RejectStream = func() error {
 		if refused.Add(1) <= 3 {
 			return status.Error(codes.ResourceExhausted, "request rate limit exceeded")
 		}
 		return nil
 	}
-	r := startFleet(t, Config{Proxies: 1, Together: true, Seed: 1}, ready)
+	r := startFleet(t, Config{Proxies: 1, Synchronized: true, Seed: 1}, ready)
 	r.await(1, recording.Connected)
 	for _, e := range r.events(recording.Rejected) {
 		if e.Code != "ResourceExhausted" || e.Text != "request rate limit exceeded" || e.Replica != "istiod-0" {
@@ -152,12 +152,12 @@ func TestRefusalsAreCountedWithTheirCodes(t *testing.T) {
 	}
 }
 
-func TestAProxyWithNowhereToGoIsRefused(t *testing.T) {
+func TestNoReadyReplicaIsARejection(t *testing.T) {
 	t.Parallel()
 	all, ready := replicas(t, 1, 0, 0)
-	r := startFleet(t, Config{Proxies: 1, Together: true, Seed: 1}, `{"ready":[]}`, ready)
+	r := startFleet(t, Config{Proxies: 1, Synchronized: true, Seed: 1}, `{"ready":[]}`, ready)
 	r.await(1, recording.Connected)
-	r.order(`{"ready":[]}`)
+	r.sendCommand(`{"ready":[]}`)
 	all[0].Stop()
 	if got := r.await(1, recording.Rejected)[0]; got.Code != "Unavailable" || got.Text != "no replica is ready" || got.Replica != "" || got.TookNS != 0 {
 		t.Errorf("%+v", got)
@@ -165,12 +165,12 @@ func TestAProxyWithNowhereToGoIsRefused(t *testing.T) {
 	r.end()
 }
 
-func TestInEquilibriumEachFirstConnectionEndsAfterTheRestOfALife(t *testing.T) {
+func TestStaggeredProxiesCloseOnlyFirstConnection(t *testing.T) {
 	t.Parallel()
 	_, ready := replicas(t, 2, 0, 0)
 	r := startFleet(t, Config{Proxies: 20, Age: 500 * time.Millisecond, Grace: 100 * time.Millisecond, Seed: 1}, ready)
 	for _, e := range r.await(20, recording.Closed) {
-		if e.Code != "" || e.Text != errRest.Error() {
+		if e.Code != "" || e.Text != errLifetimeOver.Error() {
 			t.Errorf("%+v", e)
 		}
 	}
@@ -180,7 +180,7 @@ func TestInEquilibriumEachFirstConnectionEndsAfterTheRestOfALife(t *testing.T) {
 	}
 }
 
-func TestBehindAServiceAReplicaIsKnownByItsOwnAccount(t *testing.T) {
+func TestIdentifyNamesReplicaBehindService(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name     string
@@ -194,7 +194,7 @@ func TestBehindAServiceAReplicaIsKnownByItsOwnAccount(t *testing.T) {
 			t.Parallel()
 			all, ready := replicas(t, 1, 0, 0, "a.demo")
 			_, addr, _ := strings.Cut(strings.Trim(ready, `{"ready:[]}`), "=")
-			r := startFleet(t, Config{Proxies: 3, Together: true, Istiod: addr, Identify: tt.identify})
+			r := startFleet(t, Config{Proxies: 3, Synchronized: true, Istiod: addr, Identify: tt.identify})
 			for _, e := range r.await(3, recording.Connected) {
 				if e.Replica != tt.want {
 					t.Errorf("%+v, want %q", e, tt.want)
@@ -210,18 +210,18 @@ func TestBehindAServiceAReplicaIsKnownByItsOwnAccount(t *testing.T) {
 // requests.
 func awaitRequest(t *testing.T, x *xdstest.Istiod, typ string) []string {
 	t.Helper()
-	var said []string
+	var requests []string
 	await.Until(t, "a request that acknowledges "+short(typ), func() bool {
-		said = spoken(x.Requests())
-		return len(said) > 0 && strings.HasPrefix(said[len(said)-1], "ack "+short(typ))
+		requests = describeRequests(x.Requests())
+		return len(requests) > 0 && strings.HasPrefix(requests[len(requests)-1], "ack "+short(typ))
 	})
-	return said
+	return requests
 }
 
 func short(typ string) string { return typ[strings.LastIndex(typ, ".")+1:] }
 
 // describeRequests formats each request as one line.
-func spoken(requests []*discovery.DeltaDiscoveryRequest) []string {
+func describeRequests(requests []*discovery.DeltaDiscoveryRequest) []string {
 	var out []string
 	for _, r := range requests {
 		if r.ResponseNonce != "" {
@@ -251,10 +251,10 @@ func spoken(requests []*discovery.DeltaDiscoveryRequest) []string {
 	return out
 }
 
-func TestAProxyAsksInTheOrderOfAnEnvoy(t *testing.T) {
+func TestProxySubscribesInEnvoyOrder(t *testing.T) {
 	t.Parallel()
 	all, ready := replicas(t, 1, 0, 0, "a.demo", "b.demo")
-	r := startFleet(t, Config{Proxies: 1, Together: true, Seed: 1}, ready)
+	r := startFleet(t, Config{Proxies: 1, Synchronized: true, Seed: 1}, ready)
 	first := awaitRequest(t, all[0], routeType)
 	want := []string{
 		"cohort-1 Cluster", "ack Cluster", "ClusterLoadAssignment +outbound|80||a.demo +outbound|80||b.demo", "ack ClusterLoadAssignment",
@@ -270,17 +270,17 @@ func TestAProxyAsksInTheOrderOfAnEnvoy(t *testing.T) {
 	r.end()
 }
 
-func TestAProxyFollowsWhatIsPushed(t *testing.T) {
+func TestPushUpdatesSubscriptions(t *testing.T) {
 	t.Parallel()
 	all, ready := replicas(t, 1, 0, 0, "a.demo", "b.demo")
-	r := startFleet(t, Config{Proxies: 1, Together: true, Seed: 1}, ready)
+	r := startFleet(t, Config{Proxies: 1, Synchronized: true, Seed: 1}, ready)
 	before := len(awaitRequest(t, all[0], routeType))
 	all[0].Push(xdstest.Mesh{"b.demo", "c.demo"})
 	// Pushes and acknowledgements interleave, so compare only subscription changes.
 	var changes []string
 	await.Until(t, "two changes", func() bool {
 		changes = nil
-		for _, text := range spoken(all[0].Requests())[before:] {
+		for _, text := range describeRequests(all[0].Requests())[before:] {
 			if !strings.HasPrefix(text, "ack") {
 				changes = append(changes, text)
 			}
@@ -294,13 +294,13 @@ func TestAProxyFollowsWhatIsPushed(t *testing.T) {
 	r.end()
 }
 
-func TestAProxyThatReturnsSaysWhatItHas(t *testing.T) {
+func TestReconnectSendsInitialVersions(t *testing.T) {
 	t.Parallel()
 	all, ready := replicas(t, 2, 0, 0, "a.demo")
 	one, two, _ := strings.Cut(strings.Trim(ready, `{"ready:[]}`), `","`)
-	r := startFleet(t, Config{Proxies: 1, Together: true, Seed: 1}, `{"ready":["istiod-`+strings.TrimPrefix(one, "istiod-")+`"]}`)
+	r := startFleet(t, Config{Proxies: 1, Synchronized: true, Seed: 1}, `{"ready":["istiod-`+strings.TrimPrefix(one, "istiod-")+`"]}`)
 	awaitRequest(t, all[0], routeType)
-	r.order(`{"ready":["` + two + `"]}`)
+	r.sendCommand(`{"ready":["` + two + `"]}`)
 	all[0].Stop()
 	r.await(2, recording.Connected)
 	got := awaitRequest(t, all[1], routeType)
@@ -321,7 +321,7 @@ func TestAProxyThatReturnsSaysWhatItHas(t *testing.T) {
 	r.end()
 }
 
-func TestAFleetThatCannotDoWhatItIsToldEnds(t *testing.T) {
+func TestInvalidCommandStopsFleet(t *testing.T) {
 	t.Parallel()
 	_, ready := replicas(t, 1, 0, 0)
 	for _, tt := range []struct {
@@ -334,11 +334,11 @@ func TestAFleetThatCannotDoWhatItIsToldEnds(t *testing.T) {
 		{"growth before there is a replica", "", `{"grow":1}`, "to grow before any replica"},
 		{"ready replicas behind a Service", "127.0.0.1:1", ready, "where others choose"},
 		{"more than there are files for", "127.0.0.1:1", `{"grow":1000000}`, "ulimit -n 1000101"},
-		{"more than there are addresses for", "127.0.0.1:1", fmt.Sprintf(`{"grow":%d}`, mostProxies), "want up to"},
+		{"more than there are addresses for", "127.0.0.1:1", fmt.Sprintf(`{"grow":%d}`, maxProxies), "want up to"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			cfg := Config{Client: "fleet", Proxies: 1, Istiod: tt.istiod, Together: true, Cohort: "c", Namespace: "n"}
+			cfg := Config{Client: "fleet", Proxies: 1, Istiod: tt.istiod, Synchronized: true, ProxyVersion: "c", Namespace: "n"}
 			err := Run(t.Context(), cfg, strings.NewReader(tt.control+"\n"), io.Discard)
 			if err == nil || !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("error %v, want %q", err, tt.want)
@@ -351,7 +351,7 @@ func TestAFleetThatCannotWriteEnds(t *testing.T) {
 	t.Parallel()
 	out, in := io.Pipe()
 	_ = out.Close()
-	cfg := Config{Client: "fleet", Proxies: 1, Istiod: "127.0.0.1:1", Together: true, Cohort: "c", Namespace: "n"}
+	cfg := Config{Client: "fleet", Proxies: 1, Istiod: "127.0.0.1:1", Synchronized: true, ProxyVersion: "c", Namespace: "n"}
 	if err := Run(t.Context(), cfg, strings.NewReader(""), in); err == nil || !strings.Contains(err.Error(), "writing line 0") {
 		t.Errorf("error %v", err)
 	}

@@ -6,7 +6,7 @@ import "net"
 // as an idle channel, the same as a broken connection.
 type watchedConn struct {
 	net.Conn
-	frames   frames
+	frames   frameScanner
 	accepted func()
 	goAway   func()
 }
@@ -24,7 +24,7 @@ func (c *watchedConn) Read(p []byte) (int, error) {
 
 // frameScanner tracks HTTP/2 frame boundaries. A frame is three bytes of length, the type, the
 // flags, four bytes of stream ID, and the payload (RFC 9113, section 4.1).
-type frames struct {
+type frameScanner struct {
 	head []byte
 	skip int // payload bytes left to skip
 }
@@ -35,7 +35,7 @@ const (
 )
 
 // read consumes the next bytes and reports whether they complete a GOAWAY frame header.
-func (f *frames) read(p []byte) bool {
+func (f *frameScanner) read(p []byte) bool {
 	found := false
 	for len(p) > 0 {
 		if f.skip > 0 {

@@ -14,11 +14,11 @@ const (
 	// noticed.
 	tick = 100 * time.Millisecond
 	// maxTickDelay is the delay above which a tick is reported even without events.
-	tardy = tick / 2
+	maxTickDelay = tick / 2
 	// maxLineInterval is the longest time between two lines.
-	quiet = time.Second
+	maxLineInterval = time.Second
 	// maxEventsPerLine keeps a line below 1 MiB. Each event is under 500 bytes.
-	most = 1000
+	maxEventsPerLine = 1000
 )
 
 // journal collects connection events. It timestamps them on arrival with one monotonic clock, so
@@ -48,7 +48,7 @@ func (j *journal) add(e recording.Connection, of connection) int64 {
 	switch {
 	case of.sinceNS != 0:
 		e.AgeNS = e.AtNS - of.sinceNS
-	case of.triedNS != 0 && e.Event != recording.Left:
+	case of.triedNS != 0 && e.Event != recording.ProxyStopped:
 		e.TookNS = e.AtNS - of.triedNS
 		if of.acceptedNS != 0 {
 			e.AcceptedNS = of.acceptedNS - of.triedNS
@@ -84,20 +84,20 @@ func (j *journal) write(late time.Duration, always bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	toNS := j.nowNS()
-	if len(j.events) == 0 && late <= tardy && toNS-j.edgeNS < int64(quiet) && !always {
+	if len(j.events) == 0 && late <= maxTickDelay && toNS-j.edgeNS < int64(maxLineInterval) && !always {
 		return
 	}
-	for len(j.events) > most {
-		part := j.events[:most:most]
-		j.line(part, part[most-1].AtNS, 0)
-		j.events = j.events[most:]
+	for len(j.events) > maxEventsPerLine {
+		part := j.events[:maxEventsPerLine:maxEventsPerLine]
+		j.line(part, part[maxEventsPerLine-1].AtNS, 0)
+		j.events = j.events[maxEventsPerLine:]
 	}
 	j.line(j.events, toNS, max(0, late))
 	j.events = nil
 }
 
 func (j *journal) line(events []recording.Connection, toNS int64, late time.Duration) {
-	j.put(traffic.Line{Connections: &traffic.Connections{
+	j.put(traffic.Line{Connections: &traffic.ConnectionBatch{
 		Seq: j.totals.Intervals, FromNS: j.edgeNS, ToNS: toNS, Events: events, LateNS: late.Nanoseconds(),
 	}})
 	j.totals.Intervals++
@@ -109,5 +109,5 @@ func (j *journal) end() {
 	j.write(0, true)
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.put(traffic.Line{End: &traffic.End{AtNS: j.edgeNS, Fleet: j.totals}})
+	j.put(traffic.Line{End: &traffic.Summary{AtNS: j.edgeNS, Fleet: j.totals}})
 }

@@ -47,7 +47,7 @@ func withRoutes(t testing.TB, name string) *listener.FilterChain {
 	}}
 }
 
-func TestWhatIsReferredToIsReadOffTheWire(t *testing.T) {
+func TestReferencesAreParsed(t *testing.T) {
 	t.Parallel()
 	typed := func(c cluster.Cluster_DiscoveryType) *cluster.Cluster {
 		return &cluster.Cluster{Name: "c", ConnectTimeout: nil, ClusterDiscoveryType: &cluster.Cluster_Type{Type: c}}
@@ -70,7 +70,7 @@ func TestWhatIsReferredToIsReadOffTheWire(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			got, err := referred(tt.typ, encoded(t, tt.m))
+			got, err := references(tt.typ, encoded(t, tt.m))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -81,14 +81,14 @@ func TestWhatIsReferredToIsReadOffTheWire(t *testing.T) {
 	}
 }
 
-func TestAnAnswerIsReadOffTheWire(t *testing.T) {
+func TestResponseIsParsed(t *testing.T) {
 	t.Parallel()
 	raw := encoded(t, &discovery.DeltaDiscoveryResponse{
 		SystemVersionInfo: "7", TypeUrl: "T", Nonce: "n1", RemovedResources: []string{"x", "y"},
 		ControlPlane: &core.ControlPlane{Identifier: `{"Component":"istiod","ID":"istiod-abc","Info":{"version":"1.31"}}`},
 		Resources:    []*discovery.Resource{{Name: "a", Version: "v1", Resource: packed(t, &core.Node{})}, {Name: "b", Aliases: []string{"c"}}},
 	})
-	var a answer
+	var a response
 	if err := a.parse(raw); err != nil {
 		t.Fatal(err)
 	}
@@ -102,7 +102,7 @@ func TestAnAnswerIsReadOffTheWire(t *testing.T) {
 }
 
 // FuzzResponse checks that parse never panics and agrees with proto.Unmarshal.
-func FuzzAnswer(f *testing.F) {
+func FuzzResponse(f *testing.F) {
 	f.Add(encoded(f, &discovery.DeltaDiscoveryResponse{TypeUrl: clusterType, Nonce: "n", Resources: []*discovery.Resource{
 		{Name: "c", Resource: packed(f, &cluster.Cluster{Name: "c", ClusterDiscoveryType: &cluster.Cluster_Type{Type: cluster.Cluster_EDS}})},
 	}}))
@@ -110,7 +110,7 @@ func FuzzAnswer(f *testing.F) {
 		{Name: "l", Resource: packed(f, &listener.Listener{FilterChains: []*listener.FilterChain{withRoutes(f, "r")}})},
 	}}))
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		var a answer
+		var a response
 		var want discovery.DeltaDiscoveryResponse
 		if a.parse(raw) != nil || proto.Unmarshal(raw, &want) != nil {
 			return
@@ -126,7 +126,7 @@ func FuzzAnswer(f *testing.F) {
 	})
 }
 
-func TestAGoAwayIsFoundHoweverTheBytesCome(t *testing.T) {
+func TestGoAwayIsDetectedAcrossReads(t *testing.T) {
 	t.Parallel()
 	frame := func(typ byte, payload int) []byte {
 		return append([]byte{byte(payload >> 16), byte(payload >> 8), byte(payload), typ, 0, 0, 0, 0, 0}, slices.Repeat([]byte{goAwayType}, payload)...)
@@ -141,7 +141,7 @@ func TestAGoAwayIsFoundHoweverTheBytesCome(t *testing.T) {
 			}
 			all = append(all, frame(typ, rapid.SampledFrom([]int{0, 1, 8, 9, 300, 70_000}).Draw(rt, "payload"))...)
 		}
-		var f frames
+		var f frameScanner
 		got := 0
 		for len(all) > 0 {
 			n := min(len(all), rapid.SampledFrom([]int{1, 4, 9, 17, 4096}).Draw(rt, "read"))
@@ -159,11 +159,11 @@ func TestAGoAwayIsFoundHoweverTheBytesCome(t *testing.T) {
 	})
 }
 
-func TestWhatIsHeldFollowsAnswers(t *testing.T) {
+func TestResourceSetAppliesResponses(t *testing.T) {
 	t.Parallel()
 	names := rapid.SliceOfDistinct(rapid.SampledFrom([]string{"a", "b", "c", "d"}), rapid.ID[string])
 	rapid.Check(t, func(rt *rapid.T) {
-		var h held
+		var h resourceSet
 		want := map[string]string{}
 		for i := range rapid.IntRange(1, 6).Draw(rt, "answers") {
 			var a discovery.DeltaDiscoveryResponse
@@ -178,11 +178,11 @@ func TestWhatIsHeldFollowsAnswers(t *testing.T) {
 			for _, r := range a.Resources {
 				want[r.Name] = r.Version
 			}
-			var got answer
+			var got response
 			if err := got.parse(encoded(t, &a)); err != nil {
 				rt.Fatal(err)
 			}
-			h = h.with(&got)
+			h = h.apply(&got)
 		}
 		got := h.versions()
 		if len(want) == 0 {
@@ -197,12 +197,12 @@ func TestWhatIsHeldFollowsAnswers(t *testing.T) {
 	})
 }
 
-func TestPausesDoubleAndAreDrawnFromTheirWholeLength(t *testing.T) {
+func TestBackoffDoublesWithFullJitter(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
 	longest := make([]time.Duration, 9)
 	for range 2000 {
-		var p pauses
+		var p reconnectBackoff
 		for i := range longest {
 			longest[i] = max(longest[i], p.next(random))
 		}
@@ -210,22 +210,22 @@ func TestPausesDoubleAndAreDrawnFromTheirWholeLength(t *testing.T) {
 			t.Fatal("a stream that delivered leaves the bound as it was")
 		}
 	}
-	bound := firstPause
+	bound := baseBackoff
 	for i, got := range longest {
 		if got >= bound || got < bound*98/100 {
 			t.Errorf("pause %d is up to %v, want up to %v", i, got, bound)
 		}
-		bound = min(2*bound, lastPause)
+		bound = min(2*bound, maxBackoff)
 	}
 }
 
 // For a connection observed at a random time, the mean remaining lifetime is E[L²]/(2·E[L]).
-func TestRestsAreThoseOfLivesMetAtAnyTime(t *testing.T) {
+func TestRemainingLifetimeDistribution(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
 	for _, c := range []Config{{Age: 60 * time.Second, Grace: 11 * time.Second}, {Age: 60 * time.Second, Grace: 11 * time.Second, CloseOnGoAway: true}} {
-		least, most := c.lives()
-		a, b := least.Seconds(), most.Seconds()
+		shortest, most := c.lifetimeRange()
+		a, b := shortest.Seconds(), most.Seconds()
 		if want := 54.0; c.CloseOnGoAway && a != want || !c.CloseOnGoAway && a != want+11 {
 			t.Errorf("lives of at least %v s", a)
 		}
@@ -233,7 +233,7 @@ func TestRestsAreThoseOfLivesMetAtAnyTime(t *testing.T) {
 		sum := 0.0
 		const n = 100_000
 		for range n {
-			r := rest(least, most, random)
+			r := randomRemainingLifetime(shortest, most, random)
 			if r < 0 || r > most {
 				t.Fatalf("a rest of %v", r)
 			}
@@ -265,7 +265,7 @@ func TestReplicasAreChosenEvenly(t *testing.T) {
 	}
 }
 
-func TestOrdersThatMakeNoSenseAreRefused(t *testing.T) {
+func TestInvalidCommandsAreRejected(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ name, line, want string }{
 		{"replicas", `{"ready":["a=127.0.0.1:1","b=h:2"]}`, ""},
@@ -287,7 +287,7 @@ func TestOrdersThatMakeNoSenseAreRefused(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			n := 0
-			err := readOrders(strings.NewReader("\n"+tt.line+"\n"), func(command) bool { n++; return true })
+			err := readCommands(strings.NewReader("\n"+tt.line+"\n"), func(command) bool { n++; return true })
 			if tt.want == "" && (err != nil || n != 1) || tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)) {
 				t.Errorf("error %v, %d orders, want %q", err, n, tt.want)
 			}
@@ -296,11 +296,11 @@ func TestOrdersThatMakeNoSenseAreRefused(t *testing.T) {
 }
 
 // FuzzCommands checks that every accepted command is valid.
-func FuzzOrders(f *testing.F) {
+func FuzzCommands(f *testing.F) {
 	f.Add(`{"ready":["a=127.0.0.1:1"]}` + "\n" + `{"grow":3,"over":"1s"}`)
 	f.Add(`{"ready":null}`)
 	f.Fuzz(func(t *testing.T, text string) {
-		_ = readOrders(strings.NewReader(text), func(c command) bool {
+		_ = readCommands(strings.NewReader(text), func(c command) bool {
 			if c.setReady == (c.grow > 0) || c.over < 0 {
 				t.Errorf("%+v", c)
 			}
@@ -314,7 +314,7 @@ func FuzzOrders(f *testing.F) {
 	})
 }
 
-func TestWrongFlagsAreNamedAllAtOnce(t *testing.T) {
+func TestAllInvalidFlagsAreReported(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ name, args, want string }{
 		{"an age", "-proxies 5 -age 30s", ""},
@@ -338,7 +338,7 @@ func TestWrongFlagsAreNamedAllAtOnce(t *testing.T) {
 
 // BenchmarkResponse parses a response with 2000 clusters of 300 bytes each, as every proxy in a
 // large mesh does on connecting.
-func BenchmarkAnswer(b *testing.B) {
+func BenchmarkResponse(b *testing.B) {
 	var large discovery.DeltaDiscoveryResponse
 	large.TypeUrl = clusterType
 	for i := range 2000 {
@@ -350,7 +350,7 @@ func BenchmarkAnswer(b *testing.B) {
 	b.SetBytes(int64(len(raw)))
 	b.ReportAllocs()
 	for b.Loop() {
-		var a answer
+		var a response
 		if err := a.parse(raw); err != nil {
 			b.Fatal(err)
 		}

@@ -25,11 +25,11 @@ type proxy struct {
 	pick    Picker
 	number  int
 	random  *rand.Rand
-	pauses  pauses
+	backoff reconnectBackoff
 	// firstLifetime is the age at which the proxy closes its first connection, or 0 for never.
-	rest time.Duration
+	firstLifetime time.Duration
 	// config holds the proxy's xDS resources, which survive reconnects.
-	config config
+	config resourcesByType
 
 	mu   sync.Mutex // guards conn; stream end and GOAWAY arrive on different goroutines
 	conn connection
@@ -37,19 +37,19 @@ type proxy struct {
 
 // connection is the state of a proxy's current connection.
 type connection struct {
-	of         *stream
-	triedNS    int64 // when the attempt began
-	acceptedNS int64 // when the server's first bytes arrived, or 0
-	sinceNS    int64 // when the first response arrived, or 0
-	replica    string
-	asked      bool
-	told       bool
+	of             *stream
+	triedNS        int64 // when the attempt began
+	acceptedNS     int64 // when the server's first bytes arrived, or 0
+	sinceNS        int64 // when the first response arrived, or 0
+	replica        string
+	gotGoAway      bool
+	goAwayRecorded bool
 }
 
 // Reasons why a proxy closes its own connection.
 var (
-	errRest  = errors.New("the rest of its life is over")
-	errAsked = errors.New("it was asked to leave")
+	errLifetimeOver = errors.New("the rest of its life is over")
+	errGoAway       = errors.New("it was asked to leave")
 )
 
 func (p *proxy) name() string { return fmt.Sprintf("proxy-%05d", p.number) }
@@ -61,7 +61,7 @@ func (p *proxy) node() (*core.Node, error) {
 	ip := netip.AddrFrom4([4]byte{10, 128 | byte(n>>16), byte(n >> 8), byte(n)}).String()
 	name := p.name() + "." + p.cfg.Namespace
 	metadata, err := structpb.NewStruct(map[string]any{
-		"NAMESPACE": p.cfg.Namespace, "CLUSTER_ID": "Kubernetes", "ISTIO_VERSION": p.cfg.Cohort,
+		"NAMESPACE": p.cfg.Namespace, "CLUSTER_ID": "Kubernetes", "ISTIO_VERSION": p.cfg.ProxyVersion,
 		"INSTANCE_IPS": ip, "MESH_ID": "cluster.local", "SERVICE_ACCOUNT": "default",
 	})
 	if err != nil {
@@ -73,19 +73,19 @@ func (p *proxy) node() (*core.Node, error) {
 
 // run keeps the proxy connected until ctx ends.
 func (p *proxy) run(ctx context.Context) {
-	p.tell(recording.Begun, "", nil)
+	p.record(recording.ProxyStarted, "", nil)
 	for ctx.Err() == nil {
 		p.attempt(ctx)
-		sleep(ctx, p.pauses.next(p.random))
+		sleep(ctx, p.backoff.next(p.random))
 	}
-	p.tell(recording.Left, "", nil)
+	p.record(recording.ProxyStopped, "", nil)
 }
 
 // attempt tries to connect once and returns when that connection has ended.
 func (p *proxy) attempt(ctx context.Context) {
 	name, addr, ok := p.pick.Pick(p.random)
 	if !ok {
-		p.tell(recording.Rejected, "", status.Error(codes.Unavailable, "no replica is ready"))
+		p.record(recording.Rejected, "", status.Error(codes.Unavailable, "no replica is ready"))
 		return
 	}
 	ours, end := context.WithCancelCause(ctx)
@@ -97,18 +97,18 @@ func (p *proxy) attempt(ctx context.Context) {
 	err := s.run(ours, addr)
 	switch cause := context.Cause(ours); {
 	case ctx.Err() != nil: // the proxy is shutting down
-	case errors.Is(cause, errRest), errors.Is(cause, errAsked):
-		p.tell(recording.Closed, name, cause)
-	case s.worked:
-		p.tell(recording.Closed, name, err)
+	case errors.Is(cause, errLifetimeOver), errors.Is(cause, errGoAway):
+		p.record(recording.Closed, name, cause)
+	case s.admitted:
+		p.record(recording.Closed, name, err)
 	default:
-		p.tell(recording.Rejected, name, err)
+		p.record(recording.Rejected, name, err)
 	}
 }
 
 // record adds an event to the journal and resets the connection state. picked names the replica of
 // an attempt that got no response.
-func (p *proxy) tell(event recording.ConnectionEvent, picked string, err error) {
+func (p *proxy) record(event recording.ConnectionEvent, picked string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	e := recording.Connection{Event: event, Proxy: p.name(), Replica: p.conn.replica}
@@ -116,9 +116,9 @@ func (p *proxy) tell(event recording.ConnectionEvent, picked string, err error) 
 		e.Replica = picked
 	}
 	if err != nil {
-		e.Text = cut(err.Error())
+		e.Text = truncate(err.Error())
 		if s, ok := status.FromError(err); ok {
-			e.Code, e.Text = s.Code().String(), cut(s.Message())
+			e.Code, e.Text = s.Code().String(), truncate(s.Message())
 		}
 	}
 	p.journal.add(e, p.conn)
@@ -140,31 +140,31 @@ func (p *proxy) connected(replica string) {
 	defer p.mu.Unlock()
 	p.conn.replica = replica
 	p.conn.sinceNS = p.journal.add(recording.Connection{Event: recording.Connected, Proxy: p.name(), Replica: replica}, p.conn)
-	p.goingAway()
+	p.recordGoAway()
 }
 
 // handleGoAway handles a GOAWAY on a stream. One that precedes the first response is recorded after
 // it, and one for a finished stream is ignored.
-func (p *proxy) askedToLeave(of *stream) {
+func (p *proxy) handleGoAway(of *stream) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.conn.of != of {
 		return
 	}
-	p.conn.asked = true
-	p.goingAway()
+	p.conn.gotGoAway = true
+	p.recordGoAway()
 }
 
-func (p *proxy) goingAway() {
-	if !p.conn.asked || p.conn.told || p.conn.sinceNS == 0 {
+func (p *proxy) recordGoAway() {
+	if !p.conn.gotGoAway || p.conn.goAwayRecorded || p.conn.sinceNS == 0 {
 		return
 	}
-	p.conn.told = true
+	p.conn.goAwayRecorded = true
 	p.journal.add(recording.Connection{Event: recording.GoAway, Proxy: p.name(), Replica: p.conn.replica}, p.conn)
 }
 
 // truncate shortens an error text to keep output lines small.
-func cut(text string) string {
+func truncate(text string) string {
 	const most = 200
 	if len(text) > most {
 		text = text[:most]

@@ -7,10 +7,10 @@ import (
 )
 
 // resourceSet holds a proxy's resources of one type, sorted by name.
-type held []resource
+type resourceSet []resource
 
 // apply returns the set after a response's additions and removals.
-func (h held) with(a *answer) held {
+func (h resourceSet) apply(a *response) resourceSet {
 	if len(a.resources) == 0 && len(a.removed) == 0 {
 		return h
 	}
@@ -21,7 +21,7 @@ func (h held) with(a *answer) held {
 	for _, r := range a.resources { // new versions replace old ones
 		gone[r.name.Value()] = true
 	}
-	out := make(held, 0, len(h)+len(a.resources))
+	out := make(resourceSet, 0, len(h)+len(a.resources))
 	for _, r := range h {
 		if !gone[r.name.Value()] {
 			out = append(out, r)
@@ -33,7 +33,7 @@ func (h held) with(a *answer) held {
 }
 
 // versions returns the initial_resource_versions for a new stream.
-func (h held) versions() map[string]string {
+func (h resourceSet) versions() map[string]string {
 	if len(h) == 0 {
 		return nil
 	}
@@ -45,7 +45,7 @@ func (h held) versions() map[string]string {
 }
 
 // refs returns the sorted names of all referenced resources.
-func (h held) refs() []string {
+func (h resourceSet) refs() []string {
 	var out []string
 	for _, r := range h {
 		if text := r.refs.Value(); text != "" {

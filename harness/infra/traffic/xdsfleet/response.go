@@ -24,7 +24,7 @@ const (
 )
 
 // response holds the fields of a DeltaDiscoveryResponse that a proxy needs.
-type answer struct {
+type response struct {
 	typ, nonce string
 	// replica is the name that the responding replica reported.
 	replica   string
@@ -61,7 +61,7 @@ func (codec) Marshal(v any) (mem.BufferSlice, error) {
 }
 
 func (codec) Unmarshal(data mem.BufferSlice, v any) error {
-	a, ok := v.(*answer)
+	a, ok := v.(*response)
 	if !ok {
 		return fmt.Errorf("%T is no answer", v)
 	}
@@ -72,8 +72,8 @@ func (codec) Unmarshal(data mem.BufferSlice, v any) error {
 
 // parse reads a DeltaDiscoveryResponse
 // (go-control-plane v1.40.0, service/discovery/v3/discovery.pb.go:671).
-func (a *answer) parse(raw []byte) error {
-	*a = answer{}
+func (a *response) parse(raw []byte) error {
+	*a = response{}
 	var resources [][]byte
 	err := fields(raw, func(n protowire.Number, value []byte) error {
 		switch n {
@@ -130,7 +130,7 @@ func parseResource(typ string, raw []byte) (resource, error) {
 			if err != nil {
 				return err
 			}
-			refs, err = referred(typ, body)
+			refs, err = references(typ, body)
 			return err
 		case 3:
 			name = value
@@ -141,7 +141,7 @@ func parseResource(typ string, raw []byte) (resource, error) {
 	return resource{unique.Make(string(name)), unique.Make(string(version)), unique.Make(strings.Join(slices.Compact(refs), "\n"))}, err
 }
 
-func referred(typ string, body []byte) ([]string, error) {
+func references(typ string, body []byte) ([]string, error) {
 	switch typ {
 	case clusterType:
 		return endpointsOf(body)

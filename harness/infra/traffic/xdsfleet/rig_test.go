@@ -17,19 +17,19 @@ import (
 )
 
 // longTimeout is longer than any test runs, even on a slow machine.
-const patience = time.Hour
+const longTimeout = time.Hour
 
 // rig is a running fleet whose output is being recorded.
 type rig struct {
 	t       testing.TB
-	tap     *traffic.Tap
+	tap     *traffic.OutputReader
 	control *io.PipeWriter
 	stop    context.CancelFunc
 	done    chan struct{}
 	err     error // valid after done
 
 	mu     sync.Mutex
-	facts  []recording.Fact
+	facts  []recording.Record
 	change chan struct{} // closed on the next record
 }
 
@@ -38,13 +38,13 @@ func startFleet(t testing.TB, cfg Config, control ...string) *rig {
 	if cfg.Client == "" {
 		cfg.Client = "fleet"
 	}
-	cfg.Cohort, cfg.Namespace = "cohort-1", "mesh"
+	cfg.ProxyVersion, cfg.Namespace = "cohort-1", "mesh"
 	r := &rig{t: t, done: make(chan struct{}), change: make(chan struct{})}
-	r.tap = traffic.NewTap(traffic.TapConfig{Client: cfg.Client, Base: time.Now(), Now: time.Now, Delay: patience}, r.take)
+	r.tap = traffic.NewOutputReader(traffic.OutputReaderConfig{Client: cfg.Client, Base: time.Now(), Now: time.Now, MaxDelay: longTimeout}, r.take)
 	var ctx context.Context
 	ctx, r.stop = context.WithCancel(t.Context())
-	orders, told := io.Pipe()
-	r.control = told
+	orders, controlWriter := io.Pipe()
+	r.control = controlWriter
 	out, lines := io.Pipe()
 	var both sync.WaitGroup
 	both.Go(func() {
@@ -63,23 +63,23 @@ func startFleet(t testing.TB, cfg Config, control ...string) *rig {
 	}()
 	t.Cleanup(func() {
 		r.stop()
-		_ = told.Close()
+		_ = controlWriter.Close()
 		<-r.done
 	})
 	for _, line := range control {
-		r.order(line)
+		r.sendCommand(line)
 	}
 	return r
 }
 
-func (r *rig) order(line string) {
+func (r *rig) sendCommand(line string) {
 	r.t.Helper()
 	if _, err := io.WriteString(r.control, line+"\n"); err != nil {
 		r.t.Error(err)
 	}
 }
 
-func (r *rig) take(f recording.Fact) {
+func (r *rig) take(f recording.Record) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.facts = append(r.facts, f)
@@ -94,7 +94,7 @@ func (r *rig) events(kinds ...recording.ConnectionEvent) []recording.Connection 
 	return eventsIn(r.facts, kinds)
 }
 
-func eventsIn(facts []recording.Fact, kinds []recording.ConnectionEvent) []recording.Connection {
+func eventsIn(facts []recording.Record, kinds []recording.ConnectionEvent) []recording.Connection {
 	var out []recording.Connection
 	for _, f := range facts {
 		if f.Connection == nil {
@@ -142,7 +142,7 @@ func (r *rig) end() traffic.FleetTotals {
 	if err := r.tap.Close(); err != nil {
 		r.t.Error(err)
 	}
-	return r.tap.Fleet()
+	return r.tap.FleetTotals()
 }
 
 // replicas starts n fake istiods and returns them with the control line that marks them Ready.

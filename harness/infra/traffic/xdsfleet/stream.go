@@ -28,19 +28,19 @@ const (
 )
 
 // resourcesByType holds a proxy's xDS resources by type URL.
-type config map[string]held
+type resourcesByType map[string]resourceSet
 
 // stream is one ADS stream of a proxy, on its own connection.
 type stream struct {
 	*proxy
 	// end closes the stream from the proxy's side.
-	end    context.CancelCauseFunc
-	picked string // replica name, if known before the first response
-	worked bool   // a response has arrived
+	end      context.CancelCauseFunc
+	picked   string // replica name, if known before the first response
+	admitted bool   // a response has arrived
 
 	ads grpc.ClientStream
 	// subscribed holds the types requested on this stream.
-	asked map[string]bool
+	subscribed map[string]bool
 }
 
 // run runs the stream and returns the error that ended it.
@@ -82,7 +82,7 @@ func (s *stream) begin() error {
 	if err != nil {
 		return err
 	}
-	s.asked = map[string]bool{}
+	s.subscribed = map[string]bool{}
 	first := &discovery.DeltaDiscoveryRequest{Node: node, TypeUrl: syncType} // only the first request carries the node
 	if s.cfg.Identify {
 		if err := s.send(first); err != nil {
@@ -97,21 +97,21 @@ func (s *stream) begin() error {
 	if len(s.config[clusterType]) == 0 {
 		return nil
 	}
-	return s.askOnce(endpointType, listenerType, routeType)
+	return s.subscribeOnce(endpointType, listenerType, routeType)
 }
 
 // subscribe fills in r as the initial request for a type.
 func (s *stream) subscribe(r *discovery.DeltaDiscoveryRequest, typ string, names []string) {
 	r.TypeUrl, r.ResourceNamesSubscribe, r.InitialResourceVersions = typ, names, s.config[typ].versions()
-	s.asked[typ] = true
+	s.subscribed[typ] = true
 }
 
 // subscribeOnce subscribes to each type that this stream has not requested yet. It skips endpoints
 // and routes while their names are unknown.
-func (s *stream) askOnce(types ...string) error {
+func (s *stream) subscribeOnce(types ...string) error {
 	for _, typ := range types {
-		names, wildcard := s.wanted(typ)
-		if s.asked[typ] || !wildcard && len(names) == 0 {
+		names, wildcard := s.desiredNames(typ)
+		if s.subscribed[typ] || !wildcard && len(names) == 0 {
 			continue
 		}
 		r := &discovery.DeltaDiscoveryRequest{}
@@ -124,7 +124,7 @@ func (s *stream) askOnce(types ...string) error {
 }
 
 // desiredNames returns the resource names to subscribe to, or all = true for a wildcard type.
-func (s *stream) wanted(typ string) (names []string, all bool) {
+func (s *stream) desiredNames(typ string) (names []string, all bool) {
 	switch typ {
 	case endpointType:
 		return s.config[clusterType].refs(), false
@@ -142,7 +142,7 @@ func (s *stream) send(r *discovery.DeltaDiscoveryRequest) error {
 		return err
 	}
 	for {
-		if err := s.ads.RecvMsg(new(answer)); err != nil {
+		if err := s.ads.RecvMsg(new(response)); err != nil {
 			return err
 		}
 	}
@@ -150,12 +150,12 @@ func (s *stream) send(r *discovery.DeltaDiscoveryRequest) error {
 
 // receive waits for a response, acknowledges it and applies it.
 func (s *stream) receive() error {
-	var a answer
+	var a response
 	if err := s.ads.RecvMsg(&a); err != nil {
 		return err
 	}
-	if !s.worked {
-		s.begins(&a)
+	if !s.admitted {
+		s.handleFirstResponse(&a)
 	}
 	if a.typ == syncType {
 		return nil
@@ -163,51 +163,51 @@ func (s *stream) receive() error {
 	if err := s.send(&discovery.DeltaDiscoveryRequest{TypeUrl: a.typ, ResponseNonce: a.nonce}); err != nil {
 		return err
 	}
-	return s.take(&a)
+	return s.apply(&a)
 }
 
 // handleFirstResponse records that istiod has admitted the stream.
-func (s *stream) begins(a *answer) {
-	s.worked = true
-	s.pauses.reset()
+func (s *stream) handleFirstResponse(a *response) {
+	s.admitted = true
+	s.backoff.reset()
 	replica := s.picked
 	if a.replica != "" {
 		replica = a.replica
 	}
 	s.connected(replica)
-	if s.rest > 0 {
-		time.AfterFunc(s.rest, func() { s.end(errRest) })
-		s.rest = 0
+	if s.firstLifetime > 0 {
+		time.AfterFunc(s.firstLifetime, func() { s.end(errLifetimeOver) })
+		s.firstLifetime = 0
 	}
 }
 
 // apply stores a response's resources and subscribes to what follows: the clusters' endpoints, then
 // listeners, then their routes.
-func (s *stream) take(a *answer) error {
-	before, _ := s.wanted(follows(a.typ))
-	s.config[a.typ] = s.config[a.typ].with(a)
-	next := follows(a.typ)
-	if next != "" && s.asked[next] {
-		if err := s.change(next, before); err != nil {
+func (s *stream) apply(a *response) error {
+	before, _ := s.desiredNames(dependentType(a.typ))
+	s.config[a.typ] = s.config[a.typ].apply(a)
+	next := dependentType(a.typ)
+	if next != "" && s.subscribed[next] {
+		if err := s.updateSubscription(next, before); err != nil {
 			return err
 		}
 	}
 	switch a.typ {
 	case clusterType:
-		if names, _ := s.wanted(endpointType); len(names) == 0 {
-			return s.askOnce(listenerType)
+		if names, _ := s.desiredNames(endpointType); len(names) == 0 {
+			return s.subscribeOnce(listenerType)
 		}
-		return s.askOnce(endpointType)
+		return s.subscribeOnce(endpointType)
 	case endpointType:
-		return s.askOnce(listenerType)
+		return s.subscribeOnce(listenerType)
 	case listenerType:
-		return s.askOnce(routeType)
+		return s.subscribeOnce(routeType)
 	}
 	return nil
 }
 
 // dependentType returns the type that resources of typ refer to, or "".
-func follows(typ string) string {
+func dependentType(typ string) string {
 	switch typ {
 	case clusterType:
 		return endpointType
@@ -218,8 +218,8 @@ func follows(typ string) string {
 }
 
 // updateSubscription subscribes to new names and unsubscribes from removed ones.
-func (s *stream) change(typ string, before []string) error {
-	now, _ := s.wanted(typ)
+func (s *stream) updateSubscription(typ string, before []string) error {
+	now, _ := s.desiredNames(typ)
 	r := &discovery.DeltaDiscoveryRequest{
 		TypeUrl: typ, ResourceNamesSubscribe: difference(now, before), ResourceNamesUnsubscribe: difference(before, now),
 	}
@@ -227,15 +227,15 @@ func (s *stream) change(typ string, before []string) error {
 		return nil
 	}
 	if gone := r.ResourceNamesUnsubscribe; len(gone) > 0 {
-		s.config[typ] = s.config[typ].with(&answer{removed: gone})
+		s.config[typ] = s.config[typ].apply(&response{removed: gone})
 	}
 	return s.send(r)
 }
 
 // goAway is called when the server sends GOAWAY.
 func (s *stream) goAway() {
-	s.askedToLeave(s)
+	s.handleGoAway(s)
 	if s.cfg.CloseOnGoAway {
-		s.end(errAsked)
+		s.end(errGoAway)
 	}
 }

@@ -37,7 +37,7 @@ type Istiod struct {
 	// Name is the name that the replica reports in syncz responses.
 	Name string
 	// RejectStream, if set, rejects a new stream by returning an error.
-	Refuse func() error
+	RejectStream func() error
 
 	mu       sync.Mutex
 	mesh     Mesh
@@ -83,7 +83,7 @@ func (i *Istiod) Push(mesh Mesh) {
 }
 
 // OpenStreams returns the number of open streams.
-func (i *Istiod) Open() int {
+func (i *Istiod) OpenStreams() int {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.streams
@@ -107,8 +107,8 @@ type sidecar struct {
 
 // DeltaAggregatedResources responds to requests and pushes updates when the mesh changes.
 func (i *Istiod) DeltaAggregatedResources(ads discovery.AggregatedDiscoveryService_DeltaAggregatedResourcesServer) error {
-	if i.Refuse != nil {
-		if err := i.Refuse(); err != nil {
+	if i.RejectStream != nil {
+		if err := i.RejectStream(); err != nil {
 			return err
 		}
 	}
@@ -123,7 +123,7 @@ func (i *Istiod) DeltaAggregatedResources(ads discovery.AggregatedDiscoveryServi
 			if !ok {
 				return nil
 			}
-			if err := s.answer(r); err != nil {
+			if err := s.respond(r); err != nil {
 				return err
 			}
 		case <-changed:
@@ -147,7 +147,7 @@ func (i *Istiod) current() (Mesh, int, <-chan struct{}) {
 	return i.mesh, i.version, i.changed
 }
 
-func (s *sidecar) answer(r *discovery.DeltaDiscoveryRequest) error {
+func (s *sidecar) respond(r *discovery.DeltaDiscoveryRequest) error {
 	s.mu.Lock()
 	first := s.nonce == 0 && len(s.names) == 0
 	s.requests = append(s.requests, r)
@@ -178,7 +178,7 @@ func (s *sidecar) answer(r *discovery.DeltaDiscoveryRequest) error {
 	}
 	names := r.ResourceNamesSubscribe
 	if wildcard(r.TypeUrl) {
-		return s.all(r.TypeUrl)
+		return s.sendAll(r.TypeUrl)
 	}
 	for _, name := range names {
 		known[name] = true
@@ -192,7 +192,7 @@ func (s *sidecar) answer(r *discovery.DeltaDiscoveryRequest) error {
 func wildcard(typ string) bool { return typ == clusterType || typ == listenerType }
 
 // sendAll sends all resources of a type and removes those that no longer exist.
-func (s *sidecar) all(typ string) error {
+func (s *sidecar) sendAll(typ string) error {
 	mesh, _, _ := s.current()
 	names := mesh.names(typ)
 	var removed []string
@@ -215,7 +215,7 @@ func (s *sidecar) push() error {
 			continue
 		}
 		if wildcard(typ) {
-			if err := s.all(typ); err != nil {
+			if err := s.sendAll(typ); err != nil {
 				return err
 			}
 		} else if err := s.send(typ, sorted(s.names[typ]), nil); err != nil {

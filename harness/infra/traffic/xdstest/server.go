@@ -49,7 +49,7 @@ type Route struct {
 	Name string
 	// NeverMatches gives the route a match that no request meets, so it only keeps its clusters
 	// known to the client.
-	Never bool
+	NeverMatches bool
 	// Weights holds the weight of each subset. "" is the Service itself.
 	Weights map[string]uint32
 }
@@ -224,7 +224,7 @@ func (s *Server) routes(state State) *route.RouteConfiguration {
 	v := &route.VirtualHost{Name: s.host, Domains: []string{s.host, s.host + ":" + s.port}}
 	for _, r := range state.Routes {
 		match := &route.RouteMatch{PathSpecifier: &route.RouteMatch_Prefix{Prefix: "/"}}
-		if r.Never {
+		if r.NeverMatches {
 			exact := &matcher.StringMatcher{MatchPattern: &matcher.StringMatcher_Exact{Exact: "never"}}
 			match.Headers = []*route.HeaderMatcher{{Name: "x-keep-clusters", HeaderMatchSpecifier: &route.HeaderMatcher_StringMatch{StringMatch: exact}}}
 		}

@@ -35,7 +35,7 @@ func compile(kind string, words []string) (runFunc, error) {
 	case "fenceposts":
 		return compileFenceposts(words)
 	case "pass":
-		return compilePass(words)
+		return compileReconcile(words)
 	case "explore":
 		return compileExplore(words)
 	case "history":
@@ -62,7 +62,7 @@ func compileFenceposts(words []string) (runFunc, error) {
 }
 
 // compileReconcile parses "writes nothing" or "writes v2 3, v1 8".
-func compilePass(words []string) (runFunc, error) {
+func compileReconcile(words []string) (runFunc, error) {
 	if words[0] != "writes" {
 		return nil, fmt.Errorf("unknown line %q (known: writes)", words[0])
 	}
@@ -111,9 +111,9 @@ func compileTrace(words []string) (runFunc, error) {
 	case "least", "most":
 		want, err := maxNumber.ParseAll(rest)
 		return func(s *state) error {
-			got := s.trace.LeastAvailable()
+			got := s.trace.MinAvailable()
 			if words[0] == "most" {
-				got = s.trace.MostTotal()
+				got = s.trace.MaxTotal()
 			}
 			return same(words[0], []int{got}, want)
 		}, err
@@ -152,7 +152,7 @@ func compileExplore(words []string) (runFunc, error) {
 		want, err := maxNumber.ParseAll(rest)
 		return func(s *state) error {
 			e := s.envelope
-			got := map[string]int{"least": e.LeastAvailable, "most": e.MostTotal, "pods": e.MostPods}[words[0]]
+			got := map[string]int{"least": e.MinAvailable, "most": e.MaxTotal, "pods": e.MaxPods}[words[0]]
 			return same(words[0], []int{got}, want)
 		}, err
 	case "unique", "enumerated":

@@ -29,7 +29,7 @@ func compileMove(words []string) (run runFunc, known bool, err error) {
 			return nil, true, err
 		}
 		n, err := readyOption([]string{"ready=" + rest[1]})
-		return move(func(m *deployment.Machine) { m.Limit(rest[0], n) }), true, err
+		return move(func(m *deployment.Machine) { m.LimitAvailable(rest[0], n) }), true, err
 	case "scale":
 		n, err := maxNumber.ParseAll(rest)
 		return move(func(m *deployment.Machine) { m.Scale(n[0]) }), true, err
@@ -38,7 +38,7 @@ func compileMove(words []string) (run runFunc, known bool, err error) {
 	case "pause", "resume", "slow-termination", "gone":
 		commands := map[string]func(*deployment.Machine){
 			"pause": (*deployment.Machine).Pause, "resume": (*deployment.Machine).Resume,
-			"slow-termination": (*deployment.Machine).KeepTerminating, "gone": (*deployment.Machine).Gone,
+			"slow-termination": (*deployment.Machine).KeepTerminating, "gone": (*deployment.Machine).FinishTermination,
 		}
 		return move(commands[words[0]]), true, arguments(words, 0, 0)
 	}
@@ -57,9 +57,9 @@ func compileFences(words []string) (runFunc, bool, error) {
 	return move(func(m *deployment.Machine) { m.SetFenceposts(surge, unavailable) }), true, err
 }
 
-func arguments(words []string, least, most int) error {
-	if n := len(words) - 1; n < least || n > most {
-		return fmt.Errorf("%s with %d arguments, want %d to %d", words[0], n, least, most)
+func arguments(words []string, minimum, maximum int) error {
+	if n := len(words) - 1; n < minimum || n > maximum {
+		return fmt.Errorf("%s with %d arguments, want %d to %d", words[0], n, minimum, maximum)
 	}
 	return nil
 }
@@ -67,7 +67,7 @@ func arguments(words []string, least, most int) error {
 // readyOption reads "ready=3" or "ready=all"; none is all.
 func readyOption(words []string) (int, error) {
 	if len(words) == 0 || words[0] == "ready=all" {
-		return deployment.All, nil
+		return deployment.NoLimit, nil
 	}
 	value, ok := strings.CutPrefix(words[0], "ready=")
 	if !ok {

@@ -90,7 +90,7 @@ func (c *Case) option(word string) (err error) {
 		var r deployment.ReplicaSet
 		r, err = parseSet(word)
 		r.Created = int64(len(c.sets) + 1)
-		r.Desired, r.Max = c.Spec.Replicas, c.Spec.Most()
+		r.Desired, r.Max = c.Spec.Replicas, c.Spec.MaxTotal()
 		c.sets = append(c.sets, r)
 	default:
 		err = fmt.Errorf("at %s takes no %q", c.Kind, word)
@@ -101,20 +101,20 @@ func (c *Case) option(word string) (err error) {
 // annotate sets the ReplicaSets' annotations from "5+2" (replicas and surge when they were last
 // scaled) or "none".
 func (c *Case) annotate(value string) error {
-	desired, most := deployment.NoAnnotation, deployment.NoAnnotation
+	desired, maximum := deployment.NoAnnotation, deployment.NoAnnotation
 	if value != "none" {
 		a, b, _ := strings.Cut(value, "+")
 		var err error
 		if desired, err = maxNumber.Parse(a); err != nil {
 			return err
 		}
-		if most, err = maxNumber.Parse("0" + b); err != nil {
+		if maximum, err = maxNumber.Parse("0" + b); err != nil {
 			return err
 		}
-		most += desired
+		maximum += desired
 	}
 	for i := range c.sets {
-		c.sets[i].Desired, c.sets[i].Max = desired, most
+		c.sets[i].Desired, c.sets[i].Max = desired, maximum
 	}
 	return nil
 }

@@ -29,12 +29,12 @@ func RunCorpus(t *testing.T, dir string) {
 // Case is one "at" block: a computation and its expected results.
 type Case struct {
 	*corpustest.Block[map[string]string]
-	facts factsFunc
-	rules disruption.Rules
+	results resultsFunc
+	rules   disruption.Rules
 }
 
 // Check runs the case and returns its failures, each with file and line.
-func (c Case) Check() error { return errors.Join(c.Run(c.facts(c.rules), "")...) }
+func (c Case) Check() error { return errors.Join(c.Run(c.results(c.rules), "")...) }
 
 // Parse reads a corpus file. Every error has the form file:line: message.
 func Parse(file, text string) ([]Case, error) {
@@ -65,7 +65,7 @@ func (p *parser) begin(block *corpustest.Block[map[string]string], words []strin
 	if len(words) == 0 {
 		return Case{}, unknownLine("at")
 	}
-	compute, err := p.facts(words[0], words[1:])
+	compute, err := p.parseCase(words[0], words[1:])
 	return Case{block, compute, p.rules}, err
 }
 

@@ -10,16 +10,16 @@ import (
 	"reckon.dev/reckon/harness/model/intorpercent"
 )
 
-type factsFunc = func(disruption.Rules) map[string]string
+type resultsFunc = func(disruption.Rules) map[string]string
 
-func (p *parser) facts(kind string, words []string) (factsFunc, error) {
+func (p *parser) parseCase(kind string, words []string) (resultsFunc, error) {
 	switch kind {
 	case "evictions":
 		return evictions(p.budgets, words)
 	case "status":
 		return status(p.budgets, words)
 	case "answer":
-		return answer(p.budgets, words)
+		return parseEviction(p.budgets, words)
 	}
 	return nil, fmt.Errorf("unknown case %q (known: evictions, status, answer)", kind)
 }
@@ -76,8 +76,8 @@ func options(words []string, numbers map[string]*int, others func(key, value str
 	return nil
 }
 
-func evictions(budgets []disruption.Budget, words []string) (factsFunc, error) {
-	d := disruption.Drill{Replicas: 1, Budgets: budgets, Replacement: disruption.Never}
+func evictions(budgets []disruption.Budget, words []string) (resultsFunc, error) {
+	d := disruption.EvictionScript{Replicas: 1, Budgets: budgets, Replacement: disruption.Never}
 	err := options(words, map[string]*int{
 		"replicas": &d.Replicas, "unready": &d.Unready, "surge": &d.Surge, "n": &d.Evictions, "rounds": &d.Rounds,
 	}, func(key, value string) bool {
@@ -86,24 +86,24 @@ func evictions(budgets []disruption.Budget, words []string) (factsFunc, error) {
 			d.Replacement == disruption.AfterEach || d.Replacement == disruption.AfterRefusal)
 	})
 	return func(rules disruption.Rules) map[string]string {
-		trace := disruption.Play(rules, d)
-		facts := map[string]string{
+		trace := disruption.Simulate(rules, d)
+		results := map[string]string{
 			"codes": list(trace.Codes()), "allowed": list(trace.Allowed()),
-			"least-ready": strconv.Itoa(trace.LeastReady()), "forever": yes(trace.Forever),
+			"least-ready": strconv.Itoa(trace.MinReady()), "forever": yes(trace.BlockedForever),
 		}
-		for key, number := range map[string]func(disruption.Look) int{
-			"seen-allowed": func(l disruption.Look) int { return l.Status.DisruptionsAllowed },
-			"seen-healthy": func(l disruption.Look) int { return l.Status.CurrentHealthy },
-			"seen-desired": func(l disruption.Look) int { return l.Status.DesiredHealthy },
-			"seen-ready":   func(l disruption.Look) int { return l.Ready },
-			"seen-live":    func(l disruption.Look) int { return l.Live },
+		for key, number := range map[string]func(disruption.Snapshot) int{
+			"seen-allowed": func(l disruption.Snapshot) int { return l.Status.DisruptionsAllowed },
+			"seen-healthy": func(l disruption.Snapshot) int { return l.Status.CurrentHealthy },
+			"seen-desired": func(l disruption.Snapshot) int { return l.Status.DesiredHealthy },
+			"seen-ready":   func(l disruption.Snapshot) int { return l.Ready },
+			"seen-live":    func(l disruption.Snapshot) int { return l.Live },
 		} {
-			facts[key] = list(trace.Seen(number))
+			results[key] = list(trace.Sequence(number))
 		}
 		if n := len(trace.Rows); n > 0 {
-			facts["cause"] = trace.Rows[n-1].Answer.Cause
+			results["cause"] = trace.Rows[n-1].Response.Cause
 		}
-		return facts
+		return results
 	}, err
 }
 
@@ -117,7 +117,7 @@ func yes(b bool) string {
 }
 
 // status reads pods "web:ready" or "-:pending" and scales "web=3".
-func status(budgets []disruption.Budget, words []string) (factsFunc, error) {
+func status(budgets []disruption.Budget, words []string) (resultsFunc, error) {
 	var pods []disruption.Pod
 	scales := disruption.Scales{}
 	for i, w := range words {
@@ -179,7 +179,7 @@ func disruptedPods(n int) map[string]time.Duration {
 }
 
 // parseEviction parses a pod state and a PDB status, such as "unready healthy=2 desired=2".
-func answer(budgets []disruption.Budget, words []string) (factsFunc, error) {
+func parseEviction(budgets []disruption.Budget, words []string) (resultsFunc, error) {
 	if len(words) == 0 {
 		return nil, fmt.Errorf("a pod is missing")
 	}
@@ -212,7 +212,7 @@ func answer(budgets []disruption.Budget, words []string) (factsFunc, error) {
 		s.Disrupted = disruptedPods(disrupted)
 		q := disruption.Request{Pod: pod, OtherUID: otherUID, DryRun: dryRun}
 		for _, b := range budgets {
-			q.Guards = append(q.Guards, disruption.Guard{Budget: b, Status: s})
+			q.PDBs = append(q.PDBs, disruption.MatchingPDB{Budget: b, Status: s})
 		}
 		a, after := rules.Evict(q)
 		return map[string]string{

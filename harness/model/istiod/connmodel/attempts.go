@@ -18,16 +18,18 @@ type Attempt struct {
 	Accepted time.Duration
 	// LimiterDelay is the time from acceptance until the replica consults its rate limiter. The
 	// limiter has a burst of 1, so capacity unused in the meantime is lost.
-	Held time.Duration
+	LimiterDelay time.Duration
 	// Refusal is how long the proxy takes to learn that the rate limiter rejected the stream.
 	Refusal time.Duration
 	// Admitted is when the stream was admitted, and FirstResponse how long the first response then
 	// took. A CPU-starved replica responds to its admitted streams in bursts.
-	Admitted, Answer time.Duration
+	Admitted, FirstResponse time.Duration
 }
 
 // MaxDuration returns the longest machine-dependent duration of the attempt.
-func (a Attempt) Takes() time.Duration { return a.Accepted + a.Held + max(a.Answer, a.Refusal) }
+func (a Attempt) MaxDuration() time.Duration {
+	return a.Accepted + a.LimiterDelay + max(a.FirstResponse, a.Refusal)
+}
 
 // Timeline holds attempts sorted by one of their timestamps.
 type Timeline struct {
@@ -36,7 +38,7 @@ type Timeline struct {
 }
 
 // SortByStart returns a copy of the attempts, sorted by start time.
-func ByBegin(all []Attempt) Timeline {
+func SortByStart(all []Attempt) Timeline {
 	return timeline(all, func(a *Attempt) time.Duration { return a.At })
 }
 
@@ -62,7 +64,7 @@ func (l Timeline) Nearest(at time.Duration) Attempt {
 
 // DiscoveryDelay returns how late the proxies learn that a replica is Ready. It uses the accept
 // latency at that time, unless a proxy tried the replica sooner.
-func (l Timeline) Unheard(replica int, ready time.Duration) time.Duration {
+func (l Timeline) DiscoveryDelay(replica int, ready time.Duration) time.Duration {
 	late := l.Nearest(ready).Accepted
 	for _, a := range l.all {
 		if a.Replica == replica {
@@ -73,27 +75,27 @@ func (l Timeline) Unheard(replica int, ready time.Duration) time.Duration {
 }
 
 // replicaAttempts holds the observed attempts to one replica.
-type seen struct{ begun, admitted Timeline }
+type replicaAttempts struct{ begun, admitted Timeline }
 
 // attemptsByReplica groups the plan's attempts by replica.
-func (p Plan) seen(replicas int) []seen {
+func (p SimulationPlan) attemptsByReplica(replicas int) []replicaAttempts {
 	to := make([][]Attempt, replicas)
 	for _, a := range p.Attempts {
 		to[a.Replica] = append(to[a.Replica], a)
 	}
-	out := make([]seen, replicas)
+	out := make([]replicaAttempts, replicas)
 	for r, all := range to {
-		out[r] = seen{ByBegin(all), byAdmission(all)}
+		out[r] = replicaAttempts{SortByStart(all), byAdmission(all)}
 	}
 	return out
 }
 
-func (p Plan) validateAttempts() error {
+func (p SimulationPlan) validateAttempts() error {
 	_, replicas := p.total()
 	for _, a := range p.Attempts {
-		if a.Replica < 0 || a.Replica >= replicas || min(a.Accepted, a.Held, a.Answer, a.Refusal) < 0 {
+		if a.Replica < 0 || a.Replica >= replicas || min(a.Accepted, a.LimiterDelay, a.FirstResponse, a.Refusal) < 0 {
 			return fmt.Errorf("an attempt to replica %d of %d is accepted after %v, held for %v, admitted after another %v or refused after %v: must not be before it began",
-				a.Replica, replicas, a.Accepted, a.Held, a.Answer, a.Refusal)
+				a.Replica, replicas, a.Accepted, a.LimiterDelay, a.FirstResponse, a.Refusal)
 		}
 	}
 	return nil

@@ -10,9 +10,9 @@ import (
 // An attempt's duration delays both the admission and the back-off after a rejection. A
 // connection's age starts at its acceptance.
 func TestAttemptsTakeTheirTime(t *testing.T) {
-	arrive := Plan{
+	arrive := SimulationPlan{
 		Replicas: 1, Lifetime: Lifetime{10 * time.Second, ClosesOnGoAway}, Start: Equilibrium, Events: Arrive(100, 0, 0),
-		Attempts: []Attempt{{At: 0, Accepted: time.Second, Answer: 2 * time.Second, Refusal: 2 * time.Second}},
+		Attempts: []Attempt{{At: 0, Accepted: time.Second, FirstResponse: 2 * time.Second, Refusal: 2 * time.Second}},
 	}
 	leave := arrive
 	leave.Replicas, leave.Lifetime = 2, Lifetime{}
@@ -20,13 +20,13 @@ func TestAttemptsTakeTheirTime(t *testing.T) {
 	limited := leave
 	limited.Replicas, limited.RequestLimit, limited.Events = 1, 1, Arrive(100, 0, 0)
 	held := arrive
-	held.Attempts = []Attempt{{Accepted: time.Second, Held: 2 * time.Second}}
+	held.Attempts = []Attempt{{Accepted: time.Second, LimiterDelay: 2 * time.Second}}
 	burst := limited // the admissions at 0 s and 1 s both get their response at 3 s
-	burst.Attempts = []Attempt{{Answer: 3 * time.Second}, {Admitted: time.Second, Answer: 2 * time.Second}}
-	unheard := Plan{Start: Equilibrium, Replicas: 1, BackOff: BackOff{time.Millisecond, time.Millisecond}, Events: slices.Concat(
-		Leave(0, Cut(), 0), Arrive(100, 0, 0), []Event{{Kind: ReplicaReady, Unheard: time.Second}})}
+	burst.Attempts = []Attempt{{FirstResponse: 3 * time.Second}, {Admitted: time.Second, FirstResponse: 2 * time.Second}}
+	unheard := SimulationPlan{Start: Equilibrium, Replicas: 1, BackOff: BackOff{time.Millisecond, time.Millisecond}, Events: slices.Concat(
+		Leave(0, Cut(), 0), Arrive(100, 0, 0), []Event{{Kind: ReplicaReady, DiscoveryDelay: time.Second}})}
 	for name, c := range map[string]struct {
-		plan Plan
+		plan SimulationPlan
 		at   time.Duration
 		want func(connected float64) bool
 	}{
@@ -54,12 +54,12 @@ func TestAttemptsTakeTheirTime(t *testing.T) {
 }
 
 func TestTheNearestAttemptToAReplicaCounts(t *testing.T) {
-	seen := func(replica int, at, took time.Duration) Attempt {
-		return Attempt{Replica: replica, At: at, Admitted: at, Answer: took}
+	observed := func(replica int, at, took time.Duration) Attempt {
+		return Attempt{Replica: replica, At: at, Admitted: at, FirstResponse: took}
 	}
-	s, err := NewSimulator(Plan{
+	s, err := NewSimulator(SimulationPlan{
 		Connections: 1, Replicas: 3, Start: Equilibrium, Readings: Every(1, 1),
-		Attempts: []Attempt{seen(1, 9*time.Second, 3*time.Second), seen(1, 5*time.Second, 2*time.Second), seen(0, 6*time.Second, time.Second)},
+		Attempts: []Attempt{observed(1, 9*time.Second, 3*time.Second), observed(1, 5*time.Second, 2*time.Second), observed(0, 6*time.Second, time.Second)},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -68,16 +68,16 @@ func TestTheNearestAttemptToAReplicaCounts(t *testing.T) {
 		replica  int32
 		at, want float64
 	}{{1, 0, 2}, {1, 5, 2}, {1, 6.9, 2}, {1, 7.1, 3}, {1, 60, 3}, {0, 60, 1}, {2, 5, 0}} {
-		if got := s.seen[c.replica].begun.Nearest(time.Duration(c.at * 1e9)).Answer.Seconds(); got != c.want {
+		if got := s.observed[c.replica].begun.Nearest(time.Duration(c.at * 1e9)).FirstResponse.Seconds(); got != c.want {
 			t.Errorf("an attempt at replica %d at %g s takes %g s, want %g", c.replica, c.at, got, c.want)
 		}
 	}
 }
 
-func TestConnectionsEndAsTheyWereSeenTo(t *testing.T) {
-	plan := Plan{
+func TestConnectionsEndAtObservedTimes(t *testing.T) {
+	plan := SimulationPlan{
 		Connections: 100, Replicas: 2, Start: Equilibrium, Readings: Every(time.Second, 10*time.Second),
-		Events: Leave(time.Second, Departure{Seen: []time.Duration{2 * time.Second, 4 * time.Second}}, 0),
+		Events: Leave(time.Second, Departure{Observed: []time.Duration{2 * time.Second, 4 * time.Second}}, 0),
 	}
 	b := simulate(t, plan, 100)
 	if low, high := b.OutageMedian.Values[0], b.OutageHighest.Values[99]; low < 2 || high != 4 {
@@ -85,9 +85,9 @@ func TestConnectionsEndAsTheyWereSeenTo(t *testing.T) {
 	}
 }
 
-func TestAttemptsThatCannotHaveBeenAreRefused(t *testing.T) {
-	for _, a := range []Attempt{{Replica: -1}, {Replica: 2}, {Accepted: -1}, {Held: -1}, {Answer: -1}, {Refusal: -1}} {
-		plan := Plan{Connections: 1, Replicas: 2, Start: Equilibrium, Readings: Every(1, 1), Attempts: []Attempt{a}}
+func TestInvalidAttemptsAreRejected(t *testing.T) {
+	for _, a := range []Attempt{{Replica: -1}, {Replica: 2}, {Accepted: -1}, {LimiterDelay: -1}, {FirstResponse: -1}, {Refusal: -1}} {
+		plan := SimulationPlan{Connections: 1, Replicas: 2, Start: Equilibrium, Readings: Every(1, 1), Attempts: []Attempt{a}}
 		if err := plan.Validate(); err == nil || !strings.Contains(err.Error(), "an attempt to replica") {
 			t.Errorf("%+v: %v", a, err)
 		}

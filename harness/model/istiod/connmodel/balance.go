@@ -4,18 +4,18 @@ import "math"
 
 // EvenReadings is how many consecutive readings, one second apart, must be even before the pool
 // counts as balanced. Readings within one connection age are correlated, so one is not enough.
-const EvenFor = 5
+const EvenReadings = 5
 
 // ProxyPool is a set of proxy connections, each to a uniformly chosen replica.
-type Fleet struct {
+type ProxyPool struct {
 	Connections int
 	Replicas    int // Ready replicas
 	Lifetime    Lifetime
 }
 
 // ReconnectRate returns the reconnects per second in equilibrium, or 0 for an unlimited lifetime.
-func (f Fleet) ReconnectRate() float64 {
-	if f.Lifetime.Endless() || f.Connections <= 0 {
+func (f ProxyPool) ReconnectRate() float64 {
+	if f.Lifetime.IsUnlimited() || f.Connections <= 0 {
 		return 0
 	}
 	return float64(f.Connections) / f.Lifetime.Mean().Seconds()
@@ -23,7 +23,7 @@ func (f Fleet) ReconnectRate() float64 {
 
 // BaselineCoV returns the CoV that random choice alone causes: sqrt((k-1)/N) for k replicas and N
 // connections. It is 0 for at most one replica or no connections.
-func (f Fleet) Floor() float64 {
+func (f ProxyPool) BaselineCoV() float64 {
 	if f.Replicas <= 1 || f.Connections <= 0 {
 		return 0
 	}
@@ -31,23 +31,23 @@ func (f Fleet) Floor() float64 {
 }
 
 // BaselineCoVStdDev returns the standard deviation of one CoV reading of a balanced pool.
-func (f Fleet) FloorSpread() float64 {
+func (f ProxyPool) BaselineCoVStdDev() float64 {
 	if f.Replicas <= 1 {
 		return 0
 	}
-	return f.Floor() / math.Sqrt(2*float64(f.Replicas-1))
+	return f.BaselineCoV() / math.Sqrt(2*float64(f.Replicas-1))
 }
 
 // EvenThreshold returns the highest CoV that counts as even: the baseline plus two standard
 // deviations. A multiple of the baseline would be too tight for few replicas.
-func (f Fleet) EvenBelow() float64 { return f.Floor() + 2*f.FloorSpread() }
+func (f ProxyPool) EvenThreshold() float64 { return f.BaselineCoV() + 2*f.BaselineCoVStdDev() }
 
 // MaxOverMean returns the expected ratio of the busiest replica's connections to the mean in a
 // balanced pool. It is 1 if imbalance is impossible.
-func (f Fleet) MaxOverMean() float64 { return 1 + largestOf(f.Replicas)*f.Floor() }
+func (f ProxyPool) MaxOverMean() float64 { return 1 + largestOf(f.Replicas)*f.BaselineCoV() }
 
 // MinOverMean is like MaxOverMean for the least busy replica. It is at least 0.
-func (f Fleet) MinOverMean() float64 { return max(0, 1-largestOf(f.Replicas)*f.Floor()) }
+func (f ProxyPool) MinOverMean() float64 { return max(0, 1-largestOf(f.Replicas)*f.BaselineCoV()) }
 
 // EffectiveReplicas returns how many of k replicas effectively carry the load at the given CoV.
 func EffectiveReplicas(k int, cov float64) float64 { return float64(max(k, 0)) / (1 + cov*cov) }

@@ -22,7 +22,7 @@ const (
 	lowest     = 0.05        // quantile of a band's lower edge
 	highest    = 0.95        // quantile of a band's upper edge
 	coverage   = 0.999       // fraction of simulated runs that a tolerance accepts
-	leastRuns  = 100         // fewer runs cannot support a 90 % band
+	minRuns    = 100         // fewer runs cannot support a 90 % band
 	rounding   = 1e-6        // relative error of the stored float32 values
 	maxNumbers = 100_000_000 // limit on stored values: 400 MB
 )
@@ -48,7 +48,7 @@ func (m Metric) of(r Reading, since float64) float64 {
 
 // Bands holds the distribution of results over many simulated runs of one plan.
 type Bands struct {
-	Plan Plan
+	Plan SimulationPlan
 	Runs int
 	// Timing is how early or late an observer may see an event. It matters when the request limit
 	// fixes the connection rate, because the runs then vary less than this error.
@@ -70,9 +70,9 @@ type Bands struct {
 // Simulate runs the plan many times, each with its own seed. It needs at least 100 runs. Tolerances
 // are 99.9 % quantiles: on average, one from 1,000 runs rejects twice as often as it should, and
 // one from 10,000 runs 10 % more often.
-func Simulate(ctx context.Context, plan Plan, runs int, seed uint64) (*Bands, error) {
-	if runs < leastRuns {
-		return nil, fmt.Errorf("%d runs: at least %d are needed for a band", runs, leastRuns)
+func Simulate(ctx context.Context, plan SimulationPlan, runs int, seed uint64) (*Bands, error) {
+	if runs < minRuns {
+		return nil, fmt.Errorf("%d runs: at least %d are needed for a band", runs, minRuns)
 	}
 	if n := runs * len(plan.Readings) * len(Metrics()); n > maxNumbers {
 		return nil, fmt.Errorf("%d runs of %d readings are %d numbers, at most %d are kept: take fewer runs or readings", runs, len(plan.Readings), n, maxNumbers)
@@ -85,7 +85,7 @@ func Simulate(ctx context.Context, plan Plan, runs int, seed uint64) (*Bands, er
 	for _, m := range Metrics() {
 		b.values[m] = make([]float32, runs*len(plan.Readings))
 	}
-	var path Path
+	var path SimulatedRun
 	totals := newTotals(runs)
 	for run := range runs {
 		if err := ctx.Err(); err != nil {
@@ -99,7 +99,7 @@ func Simulate(ctx context.Context, plan Plan, runs int, seed uint64) (*Bands, er
 	return b, nil
 }
 
-func (b *Bands) keep(run int, path *Path) {
+func (b *Bands) keep(run int, path *SimulatedRun) {
 	for _, m := range Metrics() {
 		values := b.values[m]
 		before := time.Duration(0)
@@ -119,7 +119,7 @@ type totals struct {
 
 func newTotals(runs int) *totals { return &totals{runs: runs} }
 
-func (t *totals) add(path *Path) {
+func (t *totals) add(path *SimulatedRun) {
 	if at, ok := path.Even(); ok {
 		t.even = append(t.even, at.Seconds())
 	}
@@ -201,8 +201,8 @@ func (b Band) distance(v, grain float64) float64 { return math.Abs(v-b.Mean) / m
 
 // resolution returns the smallest meaningful change of a metric: the effect of one connection or,
 // for a rate, of the observer's timing error.
-func (b *Bands) grain(m Metric, reading int, rate float64) float64 {
-	fleet := b.Plan.Final()
+func (b *Bands) resolution(m Metric, reading int, rate float64) float64 {
+	fleet := b.Plan.FinalPool()
 	n, k := float64(max(fleet.Connections, 1)), float64(max(fleet.Replicas, 1))
 	switch m {
 	case CoV:

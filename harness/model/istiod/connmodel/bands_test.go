@@ -10,13 +10,13 @@ import (
 )
 
 // observe returns one simulated run of a plan as observations.
-func observe(t testing.TB, plan Plan, seed uint64, m Metric) []Observation {
+func observe(t testing.TB, plan SimulationPlan, seed uint64, m Metric) []Observation {
 	t.Helper()
 	s, err := NewSimulator(plan)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var path Path
+	var path SimulatedRun
 	s.Run(seed, &path)
 	var out []Observation
 	before := time.Duration(0)
@@ -83,8 +83,8 @@ func (b *Bands) outside(m Metric, others *Bands) (outside, beyond int) {
 		for _, i := range readings {
 			observed = append(observed, Observation{b.Plan.Readings[i], float64(others.column(m, i)[run])})
 		}
-		switch out := b.hold(m, observed, readings, bands, tolerance); {
-		case !out.Chance:
+		switch out := b.compare(m, observed, readings, bands, tolerance); {
+		case !out.WithinChance:
 			beyond++
 		case !out.Inside:
 			outside++
@@ -93,20 +93,20 @@ func (b *Bands) outside(m Metric, others *Bands) (outside, beyond int) {
 	return outside, beyond
 }
 
-func TestAnotherFleetIsOutside(t *testing.T) {
+func TestDifferentPoolIsOutsideBands(t *testing.T) {
 	plan := referencePlans()["mass-loss-limit-20"]
 	plan.Readings = Every(time.Second, 100*time.Second)
 	b := simulate(t, plan, 300)
 	for name, c := range map[string]struct {
-		change func(*Plan)
+		change func(*SimulationPlan)
 		metric Metric
 	}{
-		"without an age":           {func(p *Plan) { p.Lifetime = Lifetime{} }, CoV},
-		"that closes on GOAWAY":    {func(p *Plan) { p.Lifetime.Grace = ClosesOnGoAway }, CoV},
-		"started together":         {func(p *Plan) { p.Start = Together }, Connects},
-		"without a request limit":  {func(p *Plan) { p.RequestLimit = 0 }, Connected},
-		"with half the limit":      {func(p *Plan) { p.RequestLimit = 10 }, Connected},
-		"that lost a replica less": {func(p *Plan) { p.Events = p.Events[1:] }, MaxOverMean},
+		"without an age":           {func(p *SimulationPlan) { p.Lifetime = Lifetime{} }, CoV},
+		"that closes on GOAWAY":    {func(p *SimulationPlan) { p.Lifetime.Grace = ClosesOnGoAway }, CoV},
+		"started together":         {func(p *SimulationPlan) { p.Start = Together }, Connects},
+		"without a request limit":  {func(p *SimulationPlan) { p.RequestLimit = 0 }, Connected},
+		"with half the limit":      {func(p *SimulationPlan) { p.RequestLimit = 10 }, Connected},
+		"that lost a replica less": {func(p *SimulationPlan) { p.Events = p.Events[1:] }, MaxOverMean},
 	} {
 		other := plan
 		c.change(&other)
@@ -116,7 +116,7 @@ func TestAnotherFleetIsOutside(t *testing.T) {
 		}
 		// After the loss most connections have the same age anyway, so one run barely reveals the
 		// Start mode.
-		if outcome.Inside || outcome.Chance != (name == "started together") || !strings.HasPrefix(outcome.String(), string(c.metric)+" outside: ") {
+		if outcome.Inside || outcome.WithinChance != (name == "started together") || !strings.HasPrefix(outcome.String(), string(c.metric)+" outside: ") {
 			t.Errorf("a fleet %s: %v", name, outcome)
 		}
 	}
@@ -150,7 +150,7 @@ func TestReadingsThatCannotBeJudged(t *testing.T) {
 	if _, err := Simulate(t.Context(), plan, 100_000_000, 1); err == nil || !strings.Contains(err.Error(), "fewer") {
 		t.Errorf("too much to keep: %v", err)
 	}
-	if _, err := Simulate(t.Context(), Plan{}, 100, 1); err == nil {
+	if _, err := Simulate(t.Context(), SimulationPlan{}, 100, 1); err == nil {
 		t.Error("an empty plan is simulated")
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -162,7 +162,7 @@ func TestReadingsThatCannotBeJudged(t *testing.T) {
 
 // Every run has all connections at time 0, so the variance is zero. One missing connection must
 // give a finite distance.
-func TestWhatNeverDiffers(t *testing.T) {
+func TestZeroVarianceGivesFiniteDistance(t *testing.T) {
 	plan := referencePlans()["scale-out-3-to-6"]
 	plan.Readings = []time.Duration{0}
 	b := simulate(t, plan, 100)
@@ -195,12 +195,12 @@ func TestSamples(t *testing.T) {
 		}
 	}
 	for x, want := range map[float64]bool{0.9: false, 1: false, 2: true, 3: true, 4.1: false} {
-		if got := s.Holds(x, 0.5); got != want {
+		if got := s.IsWithinCentral(x, 0.5); got != want {
 			t.Errorf("%g in the middle of the sample: %v", x, got)
 		}
 	}
 	var none Sample
-	if none.Holds(0, 0.99) {
+	if none.IsWithinCentral(0, 0.99) {
 		t.Error("an empty sample holds something")
 	}
 	if _, ok := none.Quantile(0.5); ok || none.Rank(1) != 0 || none.Mean() != 0 || none.SD() != 0 {
@@ -231,7 +231,7 @@ func TestUsual(t *testing.T) {
 		"only five of ten thousand have it": {Sample{upTo(5), 9995}, never, never},
 		"no run":                            {Sample{}, never, never},
 	} {
-		if low, high := c.sample.Usual(); low != c.low || high != c.high {
+		if low, high := c.sample.UsualRange(); low != c.low || high != c.high {
 			t.Errorf("%s: %g to %g, want %g to %g", name, low, high, c.low, c.high)
 		}
 	}

@@ -15,35 +15,35 @@ type Rule string
 
 // The modelled rules.
 const (
-	RuleLifetime     Rule = "lifetime"
-	RuleSteadyRate   Rule = "steadyRate"
-	RuleFloor        Rule = "floor"
-	RuleEven         Rule = "even"
-	RuleMaxOverMean  Rule = "maxOverMean"
-	RuleEffective    Rule = "effectiveReplicas"
-	RuleScaleOut     Rule = "scaleOut"
-	RuleHardEnd      Rule = "hardEnd"
-	RuleGrowth       Rule = "growth"
-	RulePlateau      Rule = "plateau"
-	RuleDeadTime     Rule = "deadTime"
-	RuleWave         Rule = "wave"
-	RuleEcho         Rule = "echo"
-	RuleRequestLimit Rule = "requestLimit"
-	RuleBackOff      Rule = "backOff"
-	RuleChoice       Rule = "choice"
-	RuleLed          Rule = "led"
-	RuleDial         Rule = "dial"
-	RuleTerm         Rule = "terminate"
-	RuleGauge        Rule = "gaugeIncreases"
-	RuleBand         Rule = "band"
-	RulePushes       Rule = "pushes"
-	RuleFirstRecord  Rule = "firstRecord"
-	RuleBuckets      Rule = "histogramBuckets"
+	RuleLifetime       Rule = "lifetime"
+	RuleSteadyRate     Rule = "steadyRate"
+	RuleFloor          Rule = "floor"
+	RuleEven           Rule = "even"
+	RuleMaxOverMean    Rule = "maxOverMean"
+	RuleEffective      Rule = "effectiveReplicas"
+	RuleScaleOut       Rule = "scaleOut"
+	RuleHardEnd        Rule = "hardEnd"
+	RuleGrowth         Rule = "growth"
+	RulePlateau        Rule = "plateau"
+	RuleDeadTime       Rule = "deadTime"
+	RuleWave           Rule = "wave"
+	RuleEcho           Rule = "echo"
+	RuleRequestLimit   Rule = "requestLimit"
+	RuleBackOff        Rule = "backOff"
+	RuleChoice         Rule = "choice"
+	RuleServiceRouting Rule = "led"
+	RuleDial           Rule = "dial"
+	RuleTerm           Rule = "terminate"
+	RuleGauge          Rule = "gaugeIncreases"
+	RuleBand           Rule = "band"
+	RulePushes         Rule = "pushes"
+	RuleFirstRecord    Rule = "firstRecord"
+	RuleBuckets        Rule = "histogramBuckets"
 )
 
 // Formula is one equation of the model with the source code that it derives from. A formula without
 // Bases follows from other formulas.
-type Law struct {
+type Formula struct {
 	Rule    Rule
 	Formula string // A age, g grace, L = A+g, N connections, k replicas
 	Note    string
@@ -51,7 +51,7 @@ type Law struct {
 }
 
 // String returns the formula and its source locations, as cited in a claim.
-func (l Law) String() string {
+func (l Formula) String() string {
 	out := fmt.Sprintf("connection model, %s: %s", l.Rule, l.Formula)
 	var read []string
 	for _, b := range l.Bases {
@@ -68,7 +68,7 @@ const Source = "Istio 1.31 of August 2026"
 
 // IsReviewedVersion reports whether the models were written from, or compared with, that version of
 // istiod.
-func IsRead(version string) bool {
+func IsReviewedVersion(version string) bool {
 	return version == istioTag || version == "v0.0.0-20260423205519-b01690e6db7d"
 }
 
@@ -96,8 +96,8 @@ func age() []Basis {
 }
 
 // Formulas returns all formulas of the model.
-func Laws() []Law {
-	return []Law{
+func Formulas() []Formula {
+	return []Formula{
 		{RuleLifetime, "life = A*U(0.9, 1.1) + g, g = 10 s grace + 1 s if the client waits for the cut, 0 if it closes on GOAWAY", "A of 0 is for ever, and so is an age that istiod was not given", append(age(),
 			Basis{Source: transport, Line: 1234, Tag: grpcTag, Note: "GOAWAY, then the grace"},
 			Basis{Source: transport, Line: 362, Tag: grpcTag, Note: "a second before the connection is closed"},
@@ -118,7 +118,7 @@ func Laws() []Law {
 			{Source: tuning, Line: 74, Tag: istioTag}, {Source: discovery, Line: 153, Tag: istioTag, Note: "burst 1"}, {Source: discovery, Line: 607, Tag: istioTag, Note: "waits a second"}}},
 		{RuleBackOff, "U(0, 500 ms) after an end, U(0, 1 s) after a refusal, doubled up to 30 s", "it begins when the proxy hears of it: on a machine without CPU time to spare that is seconds after the attempt, and fewer are made", []Basis{{Source: backOff, Line: 13, Tag: envoyTag, Note: "full jitter"}}},
 		{RuleChoice, "uniform among the replicas Ready at that moment", "kube-proxy's iptables and nftables modes; IPVS in turn would be smoother", nil},
-		{RuleLed, "behind a Service, among the pods that kube-proxy's rules name: those that were Ready when it began to write them, at once after a change, or 1 s after it wrote the last time", "if none is Ready, those that end and serve yet; if none does either, refused", []Basis{
+		{RuleServiceRouting, "behind a Service, among the pods that kube-proxy's rules name: those that were Ready when it began to write them, at once after a change, or 1 s after it wrote the last time", "if none is Ready, those that end and serve yet; if none does either, refused", []Basis{
 			{Source: "k8s.io/kubernetes/pkg/proxy/runner/bounded_frequency_runner.go", Line: 132, Tag: kubeTag, Note: "minSyncPeriod from end to begin"},
 			{Source: "k8s.io/kubernetes/pkg/proxy/topology.go", Line: 74, Tag: kubeTag, Note: "Ready, or else terminating"},
 			{Source: proxier, Line: 653, Tag: kubeTag, Note: "takes in the EndpointSlices"},
@@ -143,11 +143,11 @@ func Laws() []Law {
 }
 
 // FormulaFor returns the formula of a rule and whether it exists.
-func LawOf(rule Rule) (Law, bool) {
-	for _, l := range Laws() {
+func FormulaFor(rule Rule) (Formula, bool) {
+	for _, l := range Formulas() {
 		if l.Rule == rule {
 			return l, true
 		}
 	}
-	return Law{}, false
+	return Formula{}, false
 }

@@ -8,10 +8,10 @@ import (
 )
 
 // incidentPlan returns a plan of the incident's size: 862 connections, and 20 of 24 replicas leave.
-func incidentPlan(age, until time.Duration) Plan {
-	return Plan{
+func incidentPlan(age, until time.Duration) SimulationPlan {
+	return SimulationPlan{
 		Connections: 862, Replicas: 24, Lifetime: Lifetime{age, WaitsForCut}, Start: Equilibrium,
-		Events:       append(Leave(0, Cut(), First(20)...), Ready(Spaced(20, 20*time.Second, 20*time.Second)...)...),
+		Events:       append(Leave(0, Cut(), FirstReplicas(20)...), Ready(Spaced(20, 20*time.Second, 20*time.Second)...)...),
 		RequestLimit: RequestLimit(1), Gap: EnvoyGap, Readings: Every(time.Second, until),
 	}
 }
@@ -29,16 +29,16 @@ func BenchmarkRun(b *testing.B) {
 			if err != nil {
 				b.Fatal(err)
 			}
-			var path Path
+			var path SimulatedRun
 			s.Run(1, &path)
 			b.ReportAllocs()
-			begin := measure.CPU()
+			begin := measure.CPUTime()
 			connects := 0
 			for seed := uint64(2); b.Loop(); seed++ {
 				s.Run(seed, &path)
 				connects += path.Connects
 			}
-			used := (measure.CPU() - begin).Seconds()
+			used := (measure.CPUTime() - begin).Seconds()
 			b.ReportMetric(float64(b.N)/used, "runs/cpu-s")
 			b.ReportMetric(float64(connects)/float64(b.N), "connects/run")
 		})
@@ -50,7 +50,7 @@ func BenchmarkBands(b *testing.B) {
 	for _, bb := range benchmarkPlans {
 		b.Run(bb.name, func(b *testing.B) {
 			plan := incidentPlan(bb.age, bb.until)
-			begin := measure.CPU()
+			begin := measure.CPUTime()
 			for b.Loop() {
 				bands, err := Simulate(b.Context(), plan, 1000, 1)
 				if err != nil {
@@ -63,7 +63,7 @@ func BenchmarkBands(b *testing.B) {
 					b.Fatal(err)
 				}
 			}
-			b.ReportMetric((measure.CPU()-begin).Seconds()/float64(b.N), "cpu-s/1000-runs")
+			b.ReportMetric((measure.CPUTime()-begin).Seconds()/float64(b.N), "cpu-s/1000-runs")
 		})
 	}
 }

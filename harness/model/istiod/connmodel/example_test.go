@@ -11,11 +11,11 @@ import (
 // Six of eight replicas are killed, and their replacements are Ready 15 s later.
 func Example() {
 	loss := connmodel.MassLoss{
-		Connections: 400, Replicas: 8, Lost: 6, Back: 6, ReadyAfter: 15 * time.Second,
+		Connections: 400, Replicas: 8, Lost: 6, Replacements: 6, ReadyAfter: 15 * time.Second,
 		Lifetime: connmodel.Lifetime{Age: time.Minute, Grace: connmodel.WaitsForCut},
 	}
 	dead, _ := loss.DeadTime()
-	fmt.Printf("peak %.0f %%, floor %.1f %%, nothing moves for %v\n", 100*loss.Peak(), 100*loss.Fleet().Floor(), dead)
+	fmt.Printf("peak %.0f %%, floor %.1f %%, nothing moves for %v\n", 100*loss.PeakCoV(), 100*loss.FinalPool().BaselineCoV(), dead)
 
 	plan := loss.Plan(connmodel.Cut())
 	plan.RequestLimit = connmodel.RequestLimit(1)

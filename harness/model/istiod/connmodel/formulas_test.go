@@ -33,26 +33,26 @@ func TestSteadyState(t *testing.T) {
 		{2950, 34, 15, 3.24, 0.1058, 0.013, 1.22, 0.78},
 		{2900, 34, 30, 1.60, 0.1067, 0.013, 1.22, 0.78},
 	} {
-		f := Fleet{c.n, c.k, waiting(minute(c.age))}
+		f := ProxyPool{c.n, c.k, waiting(minute(c.age))}
 		near(t, "rate", f.ReconnectRate(), c.rate, 0.006)
-		near(t, "floor", f.Floor(), c.floor, 0.0006)
-		near(t, "spread", f.FloorSpread(), c.spread, 0.0012)
+		near(t, "floor", f.BaselineCoV(), c.floor, 0.0006)
+		near(t, "spread", f.BaselineCoVStdDev(), c.spread, 0.0012)
 		// The expected maximum and minimum were simulated; the tolerance covers the normal
 		// approximation's error.
 		near(t, "max/mean", f.MaxOverMean(), c.most, 0.025)
 		near(t, "min/mean", f.MinOverMean(), c.mn, 0.025)
 	}
-	near(t, "even below, 8x400", Fleet{400, 8, Lifetime{}}.EvenBelow(), 0.203, 0.0005)
-	near(t, "even below, 24x862", Fleet{862, 24, Lifetime{}}.EvenBelow(), 0.212, 0.0005)
+	near(t, "even below, 8x400", ProxyPool{400, 8, Lifetime{}}.EvenThreshold(), 0.203, 0.0005)
+	near(t, "even below, 24x862", ProxyPool{862, 24, Lifetime{}}.EvenThreshold(), 0.212, 0.0005)
 	near(t, "largest of 24 normals", largestOf(24), 1.948, 0.001)
 	near(t, "largest of 34 normals", largestOf(34), 2.094, 0.004)
 	near(t, "largest of 2 normals", largestOf(2), 1/math.Sqrt(math.Pi), 1e-9)
 	near(t, "effective replicas at 146.5 %", EffectiveReplicas(24, 1.465), 7.6, 0.05)
 }
 
-func TestNothingToBeUnevenIsAnAnswer(t *testing.T) {
-	for _, f := range []Fleet{{0, 0, Lifetime{}}, {0, 5, Lifetime{}}, {5, 0, Lifetime{}}, {5, 1, Lifetime{}}} {
-		for _, v := range []float64{f.Floor(), f.FloorSpread(), f.EvenBelow(), f.ReconnectRate()} {
+func TestDegeneratePoolsHaveDefinedResults(t *testing.T) {
+	for _, f := range []ProxyPool{{0, 0, Lifetime{}}, {0, 5, Lifetime{}}, {5, 0, Lifetime{}}, {5, 1, Lifetime{}}} {
+		for _, v := range []float64{f.BaselineCoV(), f.BaselineCoVStdDev(), f.EvenThreshold(), f.ReconnectRate()} {
 			if v != 0 {
 				t.Errorf("%+v: %g, want 0", f, v)
 			}
@@ -62,12 +62,12 @@ func TestNothingToBeUnevenIsAnAnswer(t *testing.T) {
 		}
 	}
 	for _, counts := range [][]int{nil, {0, 0}} {
-		if cov, most, ok := Unevenness(counts); ok || cov != 0 || most != 0 {
-			t.Errorf("unevenness of %v is %g, %g, %v", counts, cov, most, ok)
+		if cov, maximum, ok := Unevenness(counts); ok || cov != 0 || maximum != 0 {
+			t.Errorf("unevenness of %v is %g, %g, %v", counts, cov, maximum, ok)
 		}
 	}
-	if cov, most, ok := Unevenness([]int{3, 0, 3}); !ok || math.Abs(cov-math.Sqrt(0.5)) > 1e-12 || most != 1.5 {
-		t.Errorf("unevenness of 3 0 3 is %g, %g, %v", cov, most, ok)
+	if cov, maximum, ok := Unevenness([]int{3, 0, 3}); !ok || math.Abs(cov-math.Sqrt(0.5)) > 1e-12 || maximum != 1.5 {
+		t.Errorf("unevenness of 3 0 3 is %g, %g, %v", cov, maximum, ok)
 	}
 	if EffectiveReplicas(0, 1) != 0 {
 		t.Error("no replica carries nothing")
@@ -111,18 +111,18 @@ func TestAnEndlessLifeMovesNothing(t *testing.T) {
 		t.Error("echoes without ends")
 	}
 	s := ScaleOut{Connections: 300, From: 3, To: 6, Lifetime: l}
-	if _, ok := s.HardEnd(); ok {
+	if _, ok := s.RebalanceTime(); ok {
 		t.Error("a scale-out that ends")
 	}
 	if _, ok := s.EvenAt(); ok {
 		t.Error("a scale-out that gets even")
 	}
 	near(t, "CoV after a day", s.CoV(24*time.Hour), s.CoV(0), 0)
-	m := MassLoss{Connections: 400, Replicas: 8, Lost: 6, Back: 6, Lifetime: l}
+	m := MassLoss{Connections: 400, Replicas: 8, Lost: 6, Replacements: 6, Lifetime: l}
 	if _, ok := m.DeadTime(); ok || m.WaveRate() != 0 || m.DeadRate() != 0 {
 		t.Error("a mass loss with an echo")
 	}
-	near(t, "CoV a day after a loss", m.CoV(24*time.Hour), math.Hypot(math.Sqrt(3*399./400), m.Fleet().Floor()), 1e-9)
+	near(t, "CoV a day after a loss", m.CoV(24*time.Hour), math.Hypot(math.Sqrt(3*399./400), m.FinalPool().BaselineCoV()), 1e-9)
 }
 
 func TestScaleOut(t *testing.T) {
@@ -132,7 +132,7 @@ func TestScaleOut(t *testing.T) {
 	}
 	for _, c := range []struct{ age, minutes, even float64 }{{15, 16.7, 13.1}, {30, 33.2, 26.2}} {
 		s.Lifetime = waiting(minute(c.age))
-		end, ok := s.HardEnd()
+		end, ok := s.RebalanceTime()
 		near(t, "hard end, minutes", end.Minutes(), c.minutes, 0.05)
 		even, evens := s.EvenAt()
 		near(t, "even, minutes", even.Minutes(), c.even, 0.5)
@@ -152,23 +152,23 @@ func TestScaleOut(t *testing.T) {
 }
 
 func TestMassLoss(t *testing.T) {
-	m := MassLoss{Connections: 862, Replicas: 24, Lost: 19, Back: 19, Lifetime: waiting(minute(15))}
-	near(t, "peak, 5 of 24 left", m.Peak(), 1.95, 0.005)
-	m.Lost, m.Back = 20, 20
-	near(t, "peak, 4 of 24 left", m.Peak(), 2.236, 0.001)
+	m := MassLoss{Connections: 862, Replicas: 24, Lost: 19, Replacements: 19, Lifetime: waiting(minute(15))}
+	near(t, "peak, 5 of 24 left", m.PeakCoV(), 1.95, 0.005)
+	m.Lost, m.Replacements = 20, 20
+	near(t, "peak, 4 of 24 left", m.PeakCoV(), 2.236, 0.001)
 	dead, _ := m.DeadTime()
-	over, _ := m.Over()
+	over, _ := m.RebalanceTime()
 	near(t, "dead time, minutes", dead.Minutes(), 13.7, 0.05)
 	near(t, "over, minutes", over.Minutes(), 16.7, 0.05)
-	m = MassLoss{Connections: 864, Replicas: 24, Lost: 19, Back: 19, Lifetime: waiting(minute(15))}
+	m = MassLoss{Connections: 864, Replicas: 24, Lost: 19, Replacements: 19, Lifetime: waiting(minute(15))}
 	near(t, "wave", m.WaveRate(), 3.8, 0.06)
 	near(t, "dead rate", m.DeadRate(), 0.95*5/24, 0.01)
-	admission, ok := m.Admission(20)
+	admission, ok := m.AdmissionTime(20)
 	near(t, "admission, seconds", admission.Seconds(), 6.9, 0.1)
 	if !ok {
 		t.Error("no admission")
 	}
-	d3 := MassLoss{Connections: 400, Replicas: 8, Lost: 6, Back: 6, ReadyAfter: 15 * time.Second, Lifetime: waiting(time.Minute)}
+	d3 := MassLoss{Connections: 400, Replicas: 8, Lost: 6, Replacements: 6, ReadyAfter: 15 * time.Second, Lifetime: waiting(time.Minute)}
 	// Simulated, 60 runs, standard deviation 2 to 6.
 	for _, c := range []struct{ t, percent float64 }{{5, 5}, {16, 173}, {45, 154}, {60, 145}} {
 		near(t, "6 of 8, percent", 100*d3.CoV(at(c.t)), c.percent, 2)
@@ -177,30 +177,30 @@ func TestMassLoss(t *testing.T) {
 		t.Error("the floor makes the plateau lower")
 	}
 	near(t, "orphans", d3.Orphans(), 300, 0)
-	near(t, "connections moved by 19 of 24 one by one", func() float64 { _, n := m.Moves(); return n }(), 864*1.4926, 1)
+	near(t, "connections moved by 19 of 24 one by one", func() float64 { _, n := m.Reconnects(); return n }(), 864*1.4926, 1)
 }
 
-func TestALossThatLeavesNobody(t *testing.T) {
-	all := MassLoss{Connections: 400, Replicas: 8, Lost: 8, Back: 8, ReadyAfter: time.Second, Lifetime: waiting(time.Minute)}
+func TestLossOfAllReplicas(t *testing.T) {
+	all := MassLoss{Connections: 400, Replicas: 8, Lost: 8, Replacements: 8, ReadyAfter: time.Second, Lifetime: waiting(time.Minute)}
 	if err := all.Validate(); err != nil {
 		t.Errorf("all replaced: %v", err)
 	}
-	near(t, "peak if all are replaced together", all.Peak(), 0, 0)
+	near(t, "peak if all are replaced together", all.PeakCoV(), 0, 0)
 	near(t, "CoV before", all.CoV(0), 0, 0)
-	near(t, "CoV after", all.CoV(time.Minute), all.Fleet().Floor(), 1e-12)
-	if _, ok := all.Admission(20); ok {
+	near(t, "CoV after", all.CoV(time.Minute), all.FinalPool().BaselineCoV(), 1e-12)
+	if _, ok := all.AdmissionTime(20); ok {
 		t.Error("nobody admits anybody")
 	}
-	if _, ok := all.Admission(0); !ok {
+	if _, ok := all.AdmissionTime(0); !ok {
 		t.Error("without a limit there is no wait")
 	}
-	all.Back = 0
+	all.Replacements = 0
 	if all.Validate() == nil {
 		t.Error("nobody left and none back is accepted")
 	}
-	near(t, "peak of nobody", all.Peak(), 0, 0)
+	near(t, "peak of nobody", all.PeakCoV(), 0, 0)
 	near(t, "CoV of nobody", all.CoV(time.Minute), 0, 0)
-	near(t, "kept by nobody", MassLoss{}.Kept(), 0, 0)
+	near(t, "kept by nobody", MassLoss{}.SurvivingFraction(), 0, 0)
 }
 
 func TestShapesThatAreRefused(t *testing.T) {
@@ -211,9 +211,9 @@ func TestShapesThatAreRefused(t *testing.T) {
 		"scale-out from none":  ScaleOut{Connections: 1, To: 3}.Validate(),
 		"scale-in":             ScaleOut{Connections: 1, From: 3, To: 2}.Validate(),
 		"negative connections": ScaleOut{Connections: -1, From: 1, To: 2}.Validate(),
-		"more lost than there": MassLoss{Replicas: 3, Lost: 4, Back: 4}.Validate(),
-		"too many carriers":    MassLoss{Replicas: 3, Lost: 2, Back: 2, Carriers: 3.5}.Validate(),
-		"negative readiness":   MassLoss{Replicas: 3, Lost: 2, Back: 2, ReadyAfter: -1}.Validate(),
+		"more lost than there": MassLoss{Replicas: 3, Lost: 4, Replacements: 4}.Validate(),
+		"too many carriers":    MassLoss{Replicas: 3, Lost: 2, Replacements: 2, Carriers: 3.5}.Validate(),
+		"negative readiness":   MassLoss{Replicas: 3, Lost: 2, Replacements: 2, ReadyAfter: -1}.Validate(),
 	} {
 		if err == nil {
 			t.Errorf("%s is accepted", name)
@@ -230,10 +230,10 @@ func TestLimits(t *testing.T) {
 			t.Errorf("%d: %d, %g, want %d", procs, got, RequestLimit(procs), want)
 		}
 	}
-	if rate, limited := Admission(5, 20); rate != 100 || !limited {
+	if rate, limited := AdmissionRate(5, 20); rate != 100 || !limited {
 		t.Errorf("5 replicas admit %g, %v", rate, limited)
 	}
-	if _, limited := Admission(5, 0); limited {
+	if _, limited := AdmissionRate(5, 0); limited {
 		t.Error("no limit limits")
 	}
 }

@@ -6,27 +6,27 @@ import (
 )
 
 // Assessment classifies an observation from an incident by comparing it with the model.
-type Opinion string
+type Assessment string
 
 const (
 	// Explained marks an observation that the model predicts.
-	Explained Opinion = "explained"
+	Explained Assessment = "explained"
 	// Artefact marks an observation caused by the measurement method.
-	Artefact Opinion = "artefact"
+	Artefact Assessment = "artefact"
 	// Mistaken is a conclusion that the source or the model contradicts.
-	Mistaken Opinion = "mistaken"
+	Mistaken Assessment = "mistaken"
 	// Open marks an observation that the known inputs neither confirm nor refute.
-	Open Opinion = "open"
+	Open Assessment = "open"
 )
 
 // Remark compares one observation from the incident with the model.
 type Remark struct {
-	What    string // the observed quantity or conclusion
-	Seen    string
-	Model   string // the model's result for the same inputs
-	Opinion Opinion
-	Why     string
-	Rule    Rule
+	What       string // the observed quantity or conclusion
+	Observed   string
+	Model      string // the model's result for the same inputs
+	Assessment Assessment
+	Why        string
+	Rule       Rule
 }
 
 // Incident describes the incident that the istiod drills reproduce. 19 of 24 replicas, serving 862
@@ -37,25 +37,25 @@ type Incident struct {
 	Peak                      float64  // CoV
 	LastOrphan                time.Duration
 	Short, Long               ScaleOut      // connection ages of 15 and 30 minutes
-	ShortSteady, LongSteady   Fleet         // pools whose reconnects were counted
+	ShortSteady, LongSteady   ProxyPool     // pools whose reconnects were counted
 	Bucket                    time.Duration // window over which reconnects were summed
 	Interval                  time.Duration // interval between gauge samples
 	PushTime, ConvergenceTime time.Duration // upper bounds of the first histogram buckets
 }
 
 // ReferenceIncident returns the values observed in the incident.
-func SeenIncident() Incident {
+func ReferenceIncident() Incident {
 	short := Lifetime{15 * time.Minute, WaitsForCut}
 	long := Lifetime{30 * time.Minute, WaitsForCut}
 	const peak = 1.465
 	return Incident{
-		Loss:        MassLoss{Connections: 862, Replicas: 24, Lost: 19, Back: 19, Carriers: EffectiveReplicas(24, peak), Lifetime: short},
+		Loss:        MassLoss{Connections: 862, Replicas: 24, Lost: 19, Replacements: 19, Carriers: EffectiveReplicas(24, peak), Lifetime: short},
 		Peak:        peak,
 		LastOrphan:  150 * time.Second,
 		Short:       ScaleOut{Connections: 1029, Joining: 1879, From: 24, To: 34, Lifetime: short},
 		Long:        ScaleOut{Connections: 1029, Joining: 1879, From: 24, To: 34, Lifetime: long},
-		ShortSteady: Fleet{2950, 34, short},
-		LongSteady:  Fleet{2900, 34, long},
+		ShortSteady: ProxyPool{2950, 34, short},
+		LongSteady:  ProxyPool{2900, 34, long},
 		Bucket:      15 * time.Minute,
 		// The effective interval of 15 s samples under the query's rate window.
 		Interval:        35 * time.Second,
@@ -74,13 +74,13 @@ func (i Incident) lossRemarks() []Remark {
 	bare := m
 	bare.Carriers = 0
 	dead, _ := m.DeadTime()
-	over, _ := m.Over()
+	over, _ := m.RebalanceTime()
 	half, _ := m.Lifetime.HalfLife()
-	atOnce, oneByOne := m.Moves()
-	steady := m.Fleet().ReconnectRate() * i.Bucket.Seconds()
+	atOnce, oneByOne := m.Reconnects()
+	steady := m.FinalPool().ReconnectRate() * i.Bucket.Seconds()
 	return []Remark{
 		{"highest CoV after the loss", percent(i.Peak),
-			fmt.Sprintf("%s if all orphans chose among %d survivors; the value seen is that of %.1f replicas", percent(bare.Peak()), m.Survivors(), m.Carriers),
+			fmt.Sprintf("%s if all orphans chose among %d survivors; the value seen is that of %.1f replicas", percent(bare.PeakCoV()), m.Survivors(), m.Carriers),
 			Explained, "The orphans land on whoever is Ready when they choose. Twelve replicas were Ready half a minute later, so the last orphans had more than the survivors to choose among.", RulePlateau},
 		{"connections of the fullest replica", "138, later 156",
 			fmt.Sprintf("%.0f if %.1f replicas carry the load evenly, %.0f if the survivors alone do", float64(m.Connections)/m.Carriers, m.Carriers, float64(m.Connections)/float64(m.Survivors())),
@@ -92,10 +92,10 @@ func (i Incident) lossRemarks() []Remark {
 			fmt.Sprintf("%s = %s, the longest life, and %s until the last orphan", minutes(over+i.LastOrphan), minutes(over), minutes(i.LastOrphan)),
 			Explained, "Everything that stood moves within a fifth of the age, and the last connection is that of the last orphan.", RuleHardEnd},
 		{"when the CoV jumped", "when the replicas left",
-			fmt.Sprintf("%s among the survivors, %s once their replacements are Ready", percent(Fleet{m.Connections, m.Survivors(), m.Lifetime}.Floor()), percent(m.Peak())),
+			fmt.Sprintf("%s among the survivors, %s once their replacements are Ready", percent(ProxyPool{m.Connections, m.Survivors(), m.Lifetime}.BaselineCoV()), percent(m.PeakCoV())),
 			Mistaken, "The survivors are even. What is uneven are the replacements, empty when they become Ready.", RulePlateau},
 		{"the jitter of a tenth", "only widens the window of reconnects",
-			fmt.Sprintf("waves of %.1f a second (%.2f in equilibrium) each %s, half as high after %.1f h", m.WaveRate(), m.Fleet().ReconnectRate(), minutes(m.Lifetime.Mean()), half.Hours()),
+			fmt.Sprintf("waves of %.1f a second (%.2f in equilibrium) each %s, half as high after %.1f h", m.WaveRate(), m.FinalPool().ReconnectRate(), minutes(m.Lifetime.Mean()), half.Hours()),
 			Mistaken, "Connections made at once end together again for many generations.", RuleEcho},
 		{"all movements against the steady rate, in the quarter of an hour of the loss", "2.6 times",
 			fmt.Sprintf("%.1f times if all left at once, %.1f if one after another", 1+atOnce/steady, 1+oneByOne/steady),
@@ -105,13 +105,13 @@ func (i Incident) lossRemarks() []Remark {
 
 func (i Incident) scaleOutRemarks() []Remark {
 	s, l := i.Short, i.Long
-	shortEnd, _ := s.HardEnd()
-	longEnd, _ := l.HardEnd()
-	floor := s.Fleet()
+	shortEnd, _ := s.RebalanceTime()
+	longEnd, _ := l.RebalanceTime()
+	floor := s.FinalPool()
 	return []Remark{
 		{"CoV when the scale-out began", "25.9 %", percent(s.CoV(0)) + " without a single reconnect",
 			Explained, "New connections choose among all replicas: they dilute what sits on the old ones.", RuleGrowth},
-		{"CoV when the scale-out ended", "9.8 %", fmt.Sprintf("%s, ± %s for one reading", percent(floor.Floor()), percent(floor.FloorSpread())),
+		{"CoV when the scale-out ended", "9.8 %", fmt.Sprintf("%s, ± %s for one reading", percent(floor.BaselineCoV()), percent(floor.BaselineCoVStdDev())),
 			Explained, "That is the floor of uniform choice. No age makes it lower.", RuleFloor},
 		{"duration at an age of 15 minutes", "17.5 min", minutes(shortEnd) + " after the last replica at the latest",
 			Explained, "5 % over the bound of a step: the replicas came one after another.", RuleHardEnd},
@@ -122,10 +122,10 @@ func (i Incident) scaleOutRemarks() []Remark {
 
 func (i Incident) countRemarks() []Remark {
 	short, long := i.ShortSteady, i.LongSteady
-	seen := func(f Fleet) float64 { return GaugeIncreases(f.ReconnectRate(), f.Replicas, i.Interval) }
+	observed := func(f ProxyPool) float64 { return GaugeIncreases(f.ReconnectRate(), f.Replicas, i.Interval) }
 	return []Remark{
 		{"reconnects a second at 30 and at 15 minutes", "0.7 and 1.0, 1.5 times",
-			fmt.Sprintf("%.2f and %.2f, %.2f times; as a sum of gauge increases %.2f and %.2f, %.1f times", long.ReconnectRate(), short.ReconnectRate(), short.ReconnectRate()/long.ReconnectRate(), seen(long), seen(short), seen(short)/seen(long)),
+			fmt.Sprintf("%.2f and %.2f, %.2f times; as a sum of gauge increases %.2f and %.2f, %.1f times", long.ReconnectRate(), short.ReconnectRate(), short.ReconnectRate()/long.ReconnectRate(), observed(long), observed(short), observed(short)/observed(long)),
 			Artefact, "Arrivals and departures of one interval cancel in a gauge. What is left grows with the root of the rate. Count the clients' events, or the rate of CDS pushes.", RuleGauge},
 		{"push time, 99th percentile", "0.0099 s, then 79 times that", fmt.Sprintf("%.4f s is what every value under the first bucket gives", 0.99*i.PushTime.Seconds()),
 			Artefact, "Everything was within the first bucket. The factor has no meaning.", RuleBuckets},

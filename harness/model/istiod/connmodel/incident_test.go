@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-func TestIncidentIsWhatTheModelSays(t *testing.T) {
+func TestIncidentMatchesModel(t *testing.T) {
 	want := map[string]struct {
 		model   string // expected substring of Remark.Model
-		opinion Opinion
+		opinion Assessment
 	}{
 		"highest CoV after the loss":                     {"7.6 replicas", Explained},
 		"connections of the fullest replica":             {"113 if 7.6 replicas carry the load evenly, 172", Explained},
@@ -28,7 +28,7 @@ func TestIncidentIsWhatTheModelSays(t *testing.T) {
 		"pilot_xds_pushes":                               {"every response", Mistaken},
 		"pilot_xds_write_timeout and pilot_total_xds_re": {"exist", Mistaken},
 	}
-	remarks := SeenIncident().Remarks()
+	remarks := ReferenceIncident().Remarks()
 	if len(remarks) != len(want) {
 		t.Errorf("%d remarks, want %d", len(remarks), len(want))
 	}
@@ -37,23 +37,23 @@ func TestIncidentIsWhatTheModelSays(t *testing.T) {
 		for what, w := range want {
 			if strings.HasPrefix(r.What, what) {
 				known = true
-				if !strings.Contains(r.Model, w.model) || r.Opinion != w.opinion {
-					t.Errorf("%s: %q, %s, want %q, %s", r.What, r.Model, r.Opinion, w.model, w.opinion)
+				if !strings.Contains(r.Model, w.model) || r.Assessment != w.opinion {
+					t.Errorf("%s: %q, %s, want %q, %s", r.What, r.Model, r.Assessment, w.model, w.opinion)
 				}
 			}
 		}
-		if _, ok := LawOf(r.Rule); !known || !ok || r.Seen == "" || r.Why == "" {
+		if _, ok := FormulaFor(r.Rule); !known || !ok || r.Observed == "" || r.Why == "" {
 			t.Errorf("%+v", r)
 		}
 	}
 }
 
 func TestIncidentHasValidInputs(t *testing.T) {
-	i := SeenIncident()
+	i := ReferenceIncident()
 	if i.Loss.Validate() != nil || i.Short.Validate() != nil || i.Long.Validate() != nil {
 		t.Errorf("%+v", i)
 	}
-	near(t, "peak of the carriers that it implies", i.Loss.Peak(), i.Peak, 1e-9)
+	near(t, "peak of the carriers that it implies", i.Loss.PeakCoV(), i.Peak, 1e-9)
 }
 
 // This simulates one plausible timeline: ten replicas leave, nine more follow 30 s later, and a
@@ -61,9 +61,9 @@ func TestIncidentHasValidInputs(t *testing.T) {
 // simulation rebalances before the observed 19.2 minutes, because the incident's last orphans took
 // 2.5 minutes to reconnect.
 func TestIncidentSimulated(t *testing.T) {
-	events := append(Leave(0, Cut(), First(10)...), Leave(30*time.Second, Cut(), First(19)[10:]...)...)
+	events := append(Leave(0, Cut(), FirstReplicas(10)...), Leave(30*time.Second, Cut(), FirstReplicas(19)[10:]...)...)
 	events = append(events, Ready(Spaced(19, 8*time.Second, 19*8*time.Second)...)...)
-	b := simulate(t, Plan{
+	b := simulate(t, SimulationPlan{
 		Connections: 862, Replicas: 24, Lifetime: waiting(15 * time.Minute), Start: Equilibrium, Events: events,
 		RequestLimit: RequestLimit(1), Gap: EnvoyGap, Readings: Every(5*time.Second, 25*time.Minute),
 	}, 200)

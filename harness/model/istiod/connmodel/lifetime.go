@@ -35,7 +35,7 @@ func (l Lifetime) Validate() error {
 }
 
 // IsUnlimited reports whether the server never closes a connection because of its age.
-func (l Lifetime) Endless() bool { return l.Age <= 0 }
+func (l Lifetime) IsUnlimited() bool { return l.Age <= 0 }
 
 // Mean returns the mean lifetime, or 0 if it is unlimited.
 func (l Lifetime) Mean() time.Duration { return l.at(1) }
@@ -47,7 +47,7 @@ func (l Lifetime) Shortest() time.Duration { return l.at(1 - jitter) }
 func (l Lifetime) Longest() time.Duration { return l.at(1 + jitter) }
 
 func (l Lifetime) at(share float64) time.Duration {
-	if l.Endless() {
+	if l.IsUnlimited() {
 		return 0
 	}
 	return duration(share*l.Age.Seconds()) + l.Grace
@@ -60,7 +60,7 @@ func (l Lifetime) Life(u float64) time.Duration { return l.at(1 - jitter + 2*jit
 // time. Long-lived connections are more likely to be observed. It is the inverse of 1-Unmoved, and
 // 0 for an unlimited lifetime.
 func (l Lifetime) Residual(u float64) time.Duration {
-	if l.Endless() {
+	if l.IsUnlimited() {
 		return 0
 	}
 	c := l.seconds()
@@ -69,7 +69,7 @@ func (l Lifetime) Residual(u float64) time.Duration {
 
 // Alive returns the fraction of connections opened at time 0 that are still open at t.
 func (l Lifetime) Alive(t time.Duration) float64 {
-	if l.Endless() || t <= l.Shortest() {
+	if l.IsUnlimited() || t <= l.Shortest() {
 		return 1
 	}
 	if t >= l.Longest() {
@@ -81,7 +81,7 @@ func (l Lifetime) Alive(t time.Duration) float64 {
 // Unmoved returns the fraction of a pool in equilibrium that has not reconnected between time 0 and
 // t. It falls as 1-t/mean until the shortest lifetime, then along a parabola to 0 at the longest.
 func (l Lifetime) Unmoved(t time.Duration) float64 {
-	if l.Endless() || t <= 0 {
+	if l.IsUnlimited() || t <= 0 {
 		return 1
 	}
 	if t >= l.Longest() {
@@ -98,7 +98,7 @@ func (l Lifetime) Unmoved(t time.Duration) float64 {
 // Harmonic returns the factor by which jitter damps a reconnect wave in each generation (the
 // jitter's first harmonic). It is 1 for an unlimited lifetime.
 func (l Lifetime) Harmonic() float64 {
-	if l.Endless() {
+	if l.IsUnlimited() {
 		return 1
 	}
 	x := 2 * jitter * math.Pi * l.Age.Seconds() / l.Mean().Seconds()
@@ -108,7 +108,7 @@ func (l Lifetime) Harmonic() float64 {
 // HalfLife returns the time in which a reconnect wave's amplitude halves, or false for an unlimited
 // lifetime.
 func (l Lifetime) HalfLife() (time.Duration, bool) {
-	if l.Endless() {
+	if l.IsUnlimited() {
 		return 0, false
 	}
 	generations := math.Log(0.5) / math.Log(l.Harmonic())
@@ -133,7 +133,7 @@ func (l Lifetime) seconds() seconds {
 		width:    2 * jitter * l.Age.Seconds(),
 		longest:  l.Longest().Seconds(),
 		mean:     l.Mean().Seconds(),
-		endless:  l.Endless(),
+		endless:  l.IsUnlimited(),
 	}
 }
 

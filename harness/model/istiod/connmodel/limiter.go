@@ -10,7 +10,7 @@ func RequestLimit(gomaxprocs int) float64 { return float64(PushThrottle(gomaxpro
 
 // AdmissionRate returns how many streams per second the Ready replicas admit in total. A limit of 0
 // means unlimited, and limited is then false.
-func Admission(ready int, limit float64) (perSecond float64, limited bool) {
+func AdmissionRate(ready int, limit float64) (perSecond float64, limited bool) {
 	if limit <= 0 {
 		return 0, false
 	}

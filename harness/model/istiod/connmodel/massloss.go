@@ -9,11 +9,11 @@ import (
 // The orphaned connections move to the survivors within seconds. They are then all new, so the
 // imbalance lasts until they reach their maximum age.
 type MassLoss struct {
-	Connections int
-	Replicas    int // Ready before the loss
-	Lost        int
-	Back        int
-	ReadyAfter  time.Duration // until the replacements are Ready
+	Connections  int
+	Replicas     int // Ready before the loss
+	Lost         int
+	Replacements int
+	ReadyAfter   time.Duration // until the replacements are Ready
 	// Carriers is how many replicas the orphans chose among. 0 means the survivors; set it higher
 	// if some replacements were Ready in time.
 	Carriers float64
@@ -23,14 +23,14 @@ type MassLoss struct {
 // Validate rejects impossible counts and a loss that leaves no replica.
 func (m MassLoss) Validate() error {
 	switch {
-	case m.Connections < 0 || m.Back < 0 || m.ReadyAfter < 0 || m.Carriers < 0:
-		return fmt.Errorf("%d connections, %d replacements after %v, %g carriers: all must be 0 or more", m.Connections, m.Back, m.ReadyAfter, m.Carriers)
+	case m.Connections < 0 || m.Replacements < 0 || m.ReadyAfter < 0 || m.Carriers < 0:
+		return fmt.Errorf("%d connections, %d replacements after %v, %g carriers: all must be 0 or more", m.Connections, m.Replacements, m.ReadyAfter, m.Carriers)
 	case m.Lost < 0 || m.Lost > m.Replicas:
 		return fmt.Errorf("%d of %d replicas lost: there are not so many", m.Lost, m.Replicas)
-	case m.Survivors()+m.Back == 0:
+	case m.Survivors()+m.Replacements == 0:
 		return fmt.Errorf("%d of %d replicas lost and none back: nobody is left to connect to", m.Lost, m.Replicas)
-	case m.Carriers > float64(m.Survivors()+m.Back):
-		return fmt.Errorf("%g carriers of %d replicas: there are not so many", m.Carriers, m.Survivors()+m.Back)
+	case m.Carriers > float64(m.Survivors()+m.Replacements):
+		return fmt.Errorf("%g carriers of %d replicas: there are not so many", m.Carriers, m.Survivors()+m.Replacements)
 	}
 	return m.Lifetime.Validate()
 }
@@ -39,12 +39,12 @@ func (m MassLoss) Validate() error {
 func (m MassLoss) Survivors() int { return max(0, m.Replicas-m.Lost) }
 
 // FinalPool returns the pool after the replacements are Ready.
-func (m MassLoss) Fleet() Fleet {
-	return Fleet{m.Connections, m.Survivors() + m.Back, m.Lifetime}
+func (m MassLoss) FinalPool() ProxyPool {
+	return ProxyPool{m.Connections, m.Survivors() + m.Replacements, m.Lifetime}
 }
 
 // SurvivingFraction returns the fraction of connections that keep their replica.
-func (m MassLoss) Kept() float64 {
+func (m MassLoss) SurvivingFraction() float64 {
 	if m.Replicas <= 0 {
 		return 0
 	}
@@ -52,11 +52,11 @@ func (m MassLoss) Kept() float64 {
 }
 
 // Orphans is how many connections are expected to lose their replica.
-func (m MassLoss) Orphans() float64 { return (1 - m.Kept()) * float64(m.Connections) }
+func (m MassLoss) Orphans() float64 { return (1 - m.SurvivingFraction()) * float64(m.Connections) }
 
 // Reconnects returns how many reconnects the loss causes. If all replicas leave at once, each
 // orphan reconnects once. If they leave one by one, an orphan can lose its new replica too.
-func (m MassLoss) Moves() (atOnce, oneByOne float64) {
+func (m MassLoss) Reconnects() (atOnce, oneByOne float64) {
 	for left := m.Survivors() + 1; left <= m.Replicas; left++ {
 		oneByOne += float64(m.Connections) / float64(left)
 	}
@@ -72,16 +72,16 @@ func (m MassLoss) carriers() float64 {
 	case m.Survivors() > 0:
 		return float64(m.Survivors())
 	}
-	return float64(m.Back)
+	return float64(m.Replacements)
 }
 
 // PeakCoV returns the CoV when the empty replacements become Ready, excluding the baseline.
-func (m MassLoss) Peak() float64 { return concentration(m.Fleet().Replicas, m.carriers()) }
+func (m MassLoss) PeakCoV() float64 { return concentration(m.FinalPool().Replicas, m.carriers()) }
 
 // Plateau returns the CoV at t between the peak and the end of DeadTime, excluding the baseline. It
 // falls only as the survivors' original connections expire.
 func (m MassLoss) Plateau(t time.Duration) float64 {
-	return (1 - m.Kept() + m.Kept()*m.stayed(t)) * m.Peak()
+	return (1 - m.SurvivingFraction() + m.SurvivingFraction()*m.stayed(t)) * m.PeakCoV()
 }
 
 // stayed returns the fraction of the survivors' original connections that have not reconnected
@@ -93,39 +93,39 @@ func (m MassLoss) stayed(t time.Duration) float64 {
 // Unmoved returns the fraction of connections that have not yet chosen among all replicas, assuming
 // that the orphans reconnected at time 0.
 func (m MassLoss) Unmoved(t time.Duration) float64 {
-	return (1-m.Kept())*m.Lifetime.Alive(t) + m.Kept()*m.stayed(t)
+	return (1-m.SurvivingFraction())*m.Lifetime.Alive(t) + m.SurvivingFraction()*m.stayed(t)
 }
 
 // CoV returns the expected CoV at t over the Ready replicas. Before ReadyAfter these are only the
 // survivors, which look even. Without Ready replicas it returns a meaningless 0.
 func (m MassLoss) CoV(t time.Duration) float64 {
 	if t < m.ReadyAfter {
-		return Fleet{m.Connections, m.Survivors(), m.Lifetime}.Floor()
+		return ProxyPool{m.Connections, m.Survivors(), m.Lifetime}.BaselineCoV()
 	}
-	return excess(m.Unmoved(t), m.carriers(), m.Fleet())
+	return excess(m.Unmoved(t), m.carriers(), m.FinalPool())
 }
 
 // DeadTime returns the minimum time that a reconnected orphan stays on its replica, or false for an
 // unlimited lifetime.
 func (m MassLoss) DeadTime() (time.Duration, bool) {
-	return m.Lifetime.Shortest(), !m.Lifetime.Endless()
+	return m.Lifetime.Shortest(), !m.Lifetime.IsUnlimited()
 }
 
 // RebalanceTime returns how long after the last orphan reconnects every connection has been
 // replaced, or false for an unlimited lifetime.
-func (m MassLoss) Over() (time.Duration, bool) {
-	return m.Lifetime.Longest(), !m.Lifetime.Endless()
+func (m MassLoss) RebalanceTime() (time.Duration, bool) {
+	return m.Lifetime.Longest(), !m.Lifetime.IsUnlimited()
 }
 
 // DeadRate returns the reconnects per second during DeadTime, which all come from the survivors'
 // original connections.
-func (m MassLoss) DeadRate() float64 { return m.Kept() * m.Fleet().ReconnectRate() }
+func (m MassLoss) DeadRate() float64 { return m.SurvivingFraction() * m.FinalPool().ReconnectRate() }
 
 // WaveRate returns the orphans' reconnects per second in the first wave, on top of DeadRate. It is
 // 0 for an unlimited lifetime. See Lifetime.Wave for the timing and Lifetime.Harmonic for the
 // damping.
 func (m MassLoss) WaveRate() float64 {
-	if m.Lifetime.Endless() {
+	if m.Lifetime.IsUnlimited() {
 		return 0
 	}
 	return m.Orphans() / (2 * jitter * m.Lifetime.Age.Seconds())
@@ -134,10 +134,10 @@ func (m MassLoss) WaveRate() float64 {
 // Plan returns a simulation of the loss with one reading per second. The lowest-numbered replicas
 // leave, and all replacements become Ready together. Callers should set the actual request limit
 // and the observed Ready times.
-func (m MassLoss) Plan(how Departure) Plan {
-	return Plan{
+func (m MassLoss) Plan(how Departure) SimulationPlan {
+	return SimulationPlan{
 		Connections: m.Connections, Replicas: m.Replicas, Lifetime: m.Lifetime, Start: Equilibrium, Gap: EnvoyGap,
-		Events:   append(Leave(0, how, First(m.Lost)...), Ready(Spaced(m.Back, m.ReadyAfter, m.ReadyAfter)...)...),
+		Events:   append(Leave(0, how, FirstReplicas(m.Lost)...), Ready(Spaced(m.Replacements, m.ReadyAfter, m.ReadyAfter)...)...),
 		Readings: Every(time.Second, m.ReadyAfter+horizon(m.Lifetime)),
 	}
 }
@@ -145,8 +145,8 @@ func (m MassLoss) Plan(how Departure) Plan {
 // AdmissionTime returns how long the survivors need to admit all orphans, ignoring back-off. limit
 // is in new streams per second per replica; 0 means unlimited and returns 0. ok is false if there
 // is a limit but no survivor.
-func (m MassLoss) Admission(limit float64) (d time.Duration, ok bool) {
-	rate, limited := Admission(m.Survivors(), limit)
+func (m MassLoss) AdmissionTime(limit float64) (d time.Duration, ok bool) {
+	rate, limited := AdmissionRate(m.Survivors(), limit)
 	switch {
 	case !limited || m.Orphans() == 0:
 		return 0, true

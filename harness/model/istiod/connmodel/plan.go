@@ -34,7 +34,7 @@ const EnvoyGap = 500 * time.Millisecond
 func EnvoyBackOff() BackOff { return BackOff{2 * EnvoyGap, 30 * time.Second} }
 
 // SimulationPlan describes a pool's initial state and the events to simulate.
-type Plan struct {
+type SimulationPlan struct {
 	Connections  int // at time 0, spread over the Ready replicas
 	Replicas     int // Ready at 0, numbered from 0
 	Lifetime     Lifetime
@@ -46,7 +46,7 @@ type Plan struct {
 	Readings     []time.Duration // ascending; a reading includes events at the same time
 	// Rules route new connections. The first entry applies from time 0. Without rules, a connection
 	// chooses among the Ready replicas.
-	Rules []Rules
+	Rules []ServiceRules
 	// Attempts holds observed connection attempts, in any order. A simulated attempt takes as long
 	// as the observed attempt to the same replica with the nearest start time. Its first response
 	// takes as long as that of the attempt with the nearest admission time. Without observations,
@@ -62,7 +62,7 @@ type Event struct {
 	How         Departure
 	Connections int // the number of arriving connections
 	// DiscoveryDelay is how long proxies take to learn that the replica is Ready.
-	Unheard time.Duration
+	DiscoveryDelay time.Duration
 }
 
 // EventKind is the type of an Event.
@@ -80,7 +80,7 @@ const (
 type Departure struct {
 	From, To time.Duration
 	// Observed holds measured delays. If it is not empty, delays are drawn from it instead.
-	Seen []time.Duration
+	Observed []time.Duration
 	// Stops is when, after leaving, a replica that is still in the ServiceRules stops responding,
 	// drawn uniformly. Before From it accepts connections, which end with the others. Between From
 	// and Stops it refuses them.
@@ -161,7 +161,7 @@ func Every(interval, end time.Duration) []time.Duration {
 }
 
 // FirstReplicas returns the replica numbers 0 to n-1, for use with Leave.
-func First(n int) []int {
+func FirstReplicas(n int) []int {
 	out := make([]int, max(n, 0))
 	for i := range out {
 		out[i] = i
@@ -196,7 +196,7 @@ func (r Restart) Events() []Event {
 }
 
 // sorted returns the events in stable time order.
-func (p Plan) sorted() []Event {
+func (p SimulationPlan) sorted() []Event {
 	out := slices.Clone(p.Events)
 	slices.SortStableFunc(out, func(a, b Event) int { return int(sign(a.At - b.At)) })
 	return out
@@ -213,7 +213,7 @@ func sign(d time.Duration) int {
 }
 
 // total returns the number of connections and replicas that ever exist.
-func (p Plan) total() (connections, replicas int) {
+func (p SimulationPlan) total() (connections, replicas int) {
 	connections, replicas = p.Connections, p.Replicas
 	for _, e := range p.Events {
 		switch e.Kind {
@@ -227,18 +227,18 @@ func (p Plan) total() (connections, replicas int) {
 }
 
 // FinalPool returns the pool after all events.
-func (p Plan) Final() Fleet {
+func (p SimulationPlan) FinalPool() ProxyPool {
 	connections, replicas := p.total()
 	for _, e := range p.Events {
 		if e.Kind == ReplicaLeaves {
 			replicas--
 		}
 	}
-	return Fleet{connections, replicas, p.Lifetime}
+	return ProxyPool{connections, replicas, p.Lifetime}
 }
 
 // LastEventAt returns the time of the last event, or 0 if there is none.
-func (p Plan) Settled() time.Duration {
+func (p SimulationPlan) LastEventAt() time.Duration {
 	var last time.Duration
 	for _, e := range p.Events {
 		last = max(last, e.At)
@@ -247,7 +247,7 @@ func (p Plan) Settled() time.Duration {
 }
 
 // Validate returns an error if the plan cannot be simulated.
-func (p Plan) Validate() error {
+func (p SimulationPlan) Validate() error {
 	if err := p.Lifetime.Validate(); err != nil {
 		return err
 	}
@@ -280,7 +280,7 @@ func (p Plan) Validate() error {
 	return p.validateEvents()
 }
 
-func (p Plan) validateEvents() error {
+func (p SimulationPlan) validateEvents() error {
 	known, gone := p.Replicas, map[int]bool{}
 	for _, e := range p.sorted() {
 		if e.At < 0 {

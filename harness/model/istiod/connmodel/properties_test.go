@@ -11,11 +11,11 @@ import (
 )
 
 // drawPlan generates a small valid plan with random events.
-func drawPlan(t *rapid.T) Plan {
-	second := func(name string, most int) time.Duration {
-		return time.Duration(rapid.IntRange(0, most*10).Draw(t, name)) * time.Second / 10
+func drawPlan(t *rapid.T) SimulationPlan {
+	second := func(name string, maximum int) time.Duration {
+		return time.Duration(rapid.IntRange(0, maximum*10).Draw(t, name)) * time.Second / 10
 	}
-	p := Plan{
+	p := SimulationPlan{
 		Connections:  rapid.IntRange(0, 60).Draw(t, "connections"),
 		Replicas:     rapid.IntRange(1, 6).Draw(t, "replicas"),
 		Lifetime:     Lifetime{rapid.SampledFrom([]time.Duration{0, 2 * time.Second, 20 * time.Second}).Draw(t, "age"), rapid.SampledFrom([]time.Duration{ClosesOnGoAway, WaitsForCut}).Draw(t, "grace")},
@@ -44,17 +44,17 @@ func drawPlan(t *rapid.T) Plan {
 }
 
 // drawRules generates valid rules that may lag behind or run ahead of the replicas.
-func drawRules(t *rapid.T, p Plan) []Rules {
+func drawRules(t *rapid.T, p SimulationPlan) []ServiceRules {
 	ready := make([]time.Duration, p.Replicas)
 	for _, e := range p.sorted() {
 		if e.Kind == ReplicaReady {
 			ready = append(ready, e.At)
 		}
 	}
-	out := []Rules{{Replicas: First(p.Replicas)}}
+	out := []ServiceRules{{Replicas: FirstReplicas(p.Replicas)}}
 	for range rapid.IntRange(0, 5).Draw(t, "rules") {
 		from := out[len(out)-1].Since.To + time.Duration(rapid.IntRange(0, 200).Draw(t, "since"))*time.Second/10
-		r := Rules{Since: Span{from, from + time.Duration(rapid.IntRange(0, 20).Draw(t, "written"))*time.Second/10}}
+		r := ServiceRules{Since: Span{from, from + time.Duration(rapid.IntRange(0, 20).Draw(t, "written"))*time.Second/10}}
 		for replica, at := range ready {
 			if at <= from && rapid.Bool().Draw(t, "led to") {
 				r.Replicas = append(r.Replicas, replica)
@@ -66,7 +66,7 @@ func drawRules(t *rapid.T, p Plan) []Rules {
 }
 
 // standing returns the Ready replicas and the connections that the plan implies at a given time.
-func standing(p Plan, at time.Duration) (ready, connections int) {
+func standing(p SimulationPlan, at time.Duration) (ready, connections int) {
 	ready, connections = p.Replicas, p.Connections
 	for _, e := range p.Events {
 		switch {
@@ -89,7 +89,7 @@ func TestEveryConnectionIsSomewhere(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var path Path
+		var path SimulatedRun
 		s.Run(rapid.Uint64().Draw(t, "seed"), &path)
 		connects := 0
 		for _, r := range path.Readings {
@@ -128,12 +128,12 @@ func checkCounts(t *rapid.T, s *Simulator, last Reading) {
 			t.Fatalf("%d connections are served by replica %d, which is gone", n, r)
 		}
 	}
-	if cov, most, _ := Unevenness(ready); math.Abs(cov-last.CoV) > 1e-9 || math.Abs(most-last.MaxOverMean) > 1e-9 {
-		t.Fatalf("CoV %g and max/mean %g of %v, read as %+v", cov, most, ready, last)
+	if cov, maximum, _ := Unevenness(ready); math.Abs(cov-last.CoV) > 1e-9 || math.Abs(maximum-last.MaxOverMean) > 1e-9 {
+		t.Fatalf("CoV %g and max/mean %g of %v, read as %+v", cov, maximum, ready, last)
 	}
 }
 
-func TestASeedIsAPath(t *testing.T) {
+func TestSameSeedGivesSameRun(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		plan := drawPlan(t)
 		one, err := NewSimulator(plan)
@@ -145,7 +145,7 @@ func TestASeedIsAPath(t *testing.T) {
 			t.Fatal(err)
 		}
 		seed := rapid.Uint64().Draw(t, "seed")
-		var a, b, other Path
+		var a, b, other SimulatedRun
 		one.Run(seed, &a)
 		two.Run(seed+1, &other)
 		two.Run(seed, &b)
@@ -155,26 +155,26 @@ func TestASeedIsAPath(t *testing.T) {
 	})
 }
 
-func TestNoFormIsEverWithoutAValue(t *testing.T) {
+func TestFormulasAreAlwaysDefined(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		n := func(name string, least int) int { return rapid.IntRange(least, 30).Draw(t, name) }
+		n := func(name string, smallest int) int { return rapid.IntRange(smallest, 30).Draw(t, name) }
 		l := Lifetime{time.Duration(n("age", 0)) * time.Minute, time.Duration(n("grace", 0)) * time.Second}
 		when := time.Duration(rapid.IntRange(-10, 5000).Draw(t, "t")) * time.Second
-		f := Fleet{n("N", 0), n("k", 0), l}
+		f := ProxyPool{n("N", 0), n("k", 0), l}
 		s := ScaleOut{n("from N", 0), n("joining", 0), n("from", 0), n("to", 0), l}
 		m := MassLoss{n("N", 0), n("k0", 0), n("lost", 0), n("back", 0), time.Duration(n("after", 0)) * time.Second, float64(n("carriers", 0)), l}
-		once, oneByOne := m.Moves()
+		once, oneByOne := m.Reconnects()
 		for i, v := range []float64{
-			f.ReconnectRate(), f.Floor(), f.FloorSpread(), f.EvenBelow(), f.MaxOverMean(), f.MinOverMean(), l.Harmonic(), l.Alive(when), l.Unmoved(when),
-			s.CoV(when), s.Unmoved(when), s.OldOverMean(when), s.NewMean(when), m.CoV(when), m.Peak(), m.Plateau(when), m.Kept(), m.Unmoved(when), m.WaveRate(), m.DeadRate(), once, oneByOne,
-			EffectiveReplicas(f.Replicas, m.Peak()), GaugeIncreases(f.ReconnectRate(), f.Replicas, when),
+			f.ReconnectRate(), f.BaselineCoV(), f.BaselineCoVStdDev(), f.EvenThreshold(), f.MaxOverMean(), f.MinOverMean(), l.Harmonic(), l.Alive(when), l.Unmoved(when),
+			s.CoV(when), s.Unmoved(when), s.OldOverMean(when), s.NewMean(when), m.CoV(when), m.PeakCoV(), m.Plateau(when), m.SurvivingFraction(), m.Unmoved(when), m.WaveRate(), m.DeadRate(), once, oneByOne,
+			EffectiveReplicas(f.Replicas, m.PeakCoV()), GaugeIncreases(f.ReconnectRate(), f.Replicas, when),
 		} {
 			if math.IsNaN(v) || math.IsInf(v, 0) || v < 0 && m.Lost <= m.Replicas {
 				t.Fatalf("number %d is %g: %+v %+v %+v at %v", i, v, f, s, m, when)
 			}
 		}
 		s.EvenAt()
-		m.Admission(float64(n("limit", 0)))
+		m.AdmissionTime(float64(n("limit", 0)))
 	})
 }
 

@@ -44,17 +44,17 @@ func (q *queue) replace(e entry) {
 		if child >= len(heap) {
 			break
 		}
-		least, at := child, heap[child].at
+		smallest, at := child, heap[child].at
 		for c := child + 1; c < min(child+4, len(heap)); c++ {
 			if heap[c].at < at {
-				least, at = c, heap[c].at
+				smallest, at = c, heap[c].at
 			}
 		}
 		if e.at <= at {
 			break
 		}
-		heap[i] = heap[least]
-		i = least
+		heap[i] = heap[smallest]
+		i = smallest
 	}
 	heap[i] = e
 }

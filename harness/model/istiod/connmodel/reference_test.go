@@ -21,28 +21,28 @@ const (
 func at(s float64) time.Duration { return duration(s) }
 
 // referencePlans are the cases of testdata/reference.py.
-func referencePlans() map[string]Plan {
-	plan := func(n, k int, age, limit float64, events ...[]Event) Plan {
-		return Plan{Connections: n, Replicas: k, Lifetime: Lifetime{at(age), WaitsForCut}, Start: Equilibrium, RequestLimit: limit, Gap: EnvoyGap, Events: slices.Concat(events...)}
+func referencePlans() map[string]SimulationPlan {
+	plan := func(n, k int, age, limit float64, events ...[]Event) SimulationPlan {
+		return SimulationPlan{Connections: n, Replicas: k, Lifetime: Lifetime{at(age), WaitsForCut}, Start: Equilibrium, RequestLimit: limit, Gap: EnvoyGap, Events: slices.Concat(events...)}
 	}
 	together := plan(300, 3, 60, 0, Ready(0, 0, 0))
 	together.Start = Together
 	closing := plan(300, 3, 60, 0, Ready(0, 0, 0))
 	closing.Lifetime.Grace = ClosesOnGoAway
 	ready := func(n int, from, to float64) []Event { return Ready(Spaced(n, at(from), at(to))...) }
-	return map[string]Plan{
+	return map[string]SimulationPlan{
 		"steady-8x400":                plan(400, 8, 60, 0),
 		"scale-out-3-to-6":            plan(300, 3, 60, 0, Ready(0, 0, 0)),
 		"scale-out-closing-on-goaway": closing,
 		"scale-out-together":          together,
-		"mass-loss-limit-20":          plan(400, 8, 60, 20, Leave(0, Cut(), First(6)...), ready(6, 15, 15)),
-		"mass-loss-limit-3":           plan(400, 8, 60, 3, Leave(0, Cut(), First(6)...), ready(6, 15, 15)),
-		"mass-loss-no-limit":          plan(400, 8, 60, 0, Leave(0, Cut(), First(6)...), ready(6, 17, 17.8)),
-		"drained-for-10s":             plan(400, 8, 60, 20, Leave(0, Drain(at(10)), First(4)...), ready(4, 5, 5)),
-		"silent-for-40s":              plan(400, 8, 60, 20, Leave(0, Silence(at(30), at(40)), First(4)...), ready(4, 15, 15)),
-		"all-gone":                    plan(200, 4, 60, 20, Leave(0, Cut(), First(4)...), ready(1, 10, 10), ready(3, 12, 12)),
-		"incident-15m":                plan(862, 24, 900, 20, Leave(0, Cut(), First(20)...), ready(20, 20, 20)),
-		"incident-60s":                plan(862, 24, 60, 20, Leave(0, Cut(), First(20)...), ready(20, 26.6, 30.1)),
+		"mass-loss-limit-20":          plan(400, 8, 60, 20, Leave(0, Cut(), FirstReplicas(6)...), ready(6, 15, 15)),
+		"mass-loss-limit-3":           plan(400, 8, 60, 3, Leave(0, Cut(), FirstReplicas(6)...), ready(6, 15, 15)),
+		"mass-loss-no-limit":          plan(400, 8, 60, 0, Leave(0, Cut(), FirstReplicas(6)...), ready(6, 17, 17.8)),
+		"drained-for-10s":             plan(400, 8, 60, 20, Leave(0, Drain(at(10)), FirstReplicas(4)...), ready(4, 5, 5)),
+		"silent-for-40s":              plan(400, 8, 60, 20, Leave(0, Silence(at(30), at(40)), FirstReplicas(4)...), ready(4, 15, 15)),
+		"all-gone":                    plan(200, 4, 60, 20, Leave(0, Cut(), FirstReplicas(4)...), ready(1, 10, 10), ready(3, 12, 12)),
+		"incident-15m":                plan(862, 24, 900, 20, Leave(0, Cut(), FirstReplicas(20)...), ready(20, 20, 20)),
+		"incident-60s":                plan(862, 24, 60, 20, Leave(0, Cut(), FirstReplicas(20)...), ready(20, 26.6, 30.1)),
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 // ServiceRules is one version of kube-proxy's rules for the Service: the replicas that new
 // connections can reach. It may include replicas that have left and omit Ready ones. An empty list
 // refuses every connection.
-type Rules struct {
+type ServiceRules struct {
 	Since    Span // drawn uniformly
 	Replicas []int
 }
@@ -21,7 +21,7 @@ const DialTimeout = 5 * time.Second
 
 // validateRules checks that the rules start at time 0, are in order, and name only replicas that
 // have been Ready.
-func (p Plan) validateRules() error {
+func (p SimulationPlan) validateRules() error {
 	readyAt := make([]time.Duration, p.Replicas)
 	for _, e := range p.sorted() {
 		if e.Kind == ReplicaReady {
@@ -78,10 +78,10 @@ func (s *Simulator) drawRules() {
 }
 
 // enforce routes new connections by r from now on.
-func (s *Simulator) enforce(r Rules) {
-	s.led = s.led[:0]
+func (s *Simulator) enforce(r ServiceRules) {
+	s.routable = s.routable[:0]
 	for _, replica := range r.Replicas {
-		s.led = append(s.led, int32(replica))
+		s.routable = append(s.routable, int32(replica))
 	}
 }
 
@@ -97,7 +97,7 @@ func (s *Simulator) depart(replica int32, how Departure, t float64) {
 
 // failAttempt handles an attempt on a replica that no longer accepts connections. It returns the
 // time of the retry, or of the dial timeout.
-func (s *Simulator) inVain(i int32, d departed, t float64) float64 {
+func (s *Simulator) failAttempt(i int32, d departed, t float64) float64 {
 	if t < d.silent {
 		return s.backOff(i, t)
 	}

@@ -7,30 +7,32 @@ import (
 	"time"
 )
 
-func since(from, to float64, replicas ...int) Rules { return Rules{Span{at(from), at(to)}, replicas} }
+func since(from, to float64, replicas ...int) ServiceRules {
+	return ServiceRules{Span{at(from), at(to)}, replicas}
+}
 
-func play(t *testing.T, plan Plan) Path {
+func play(t *testing.T, plan SimulationPlan) SimulatedRun {
 	t.Helper()
 	s, err := NewSimulator(plan)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var path Path
+	var path SimulatedRun
 	s.Run(1, &path)
 	return path
 }
 
 func TestRulesThatFollowReadinessChangeNothing(t *testing.T) {
-	plan := Plan{Connections: 300, Replicas: 3, Lifetime: waiting(30 * time.Second), Start: Equilibrium, RequestLimit: 20, Gap: EnvoyGap, Events: Ready(at(5), at(7)), Readings: Every(time.Second, time.Minute)}
+	plan := SimulationPlan{Connections: 300, Replicas: 3, Lifetime: waiting(30 * time.Second), Start: Equilibrium, RequestLimit: 20, Gap: EnvoyGap, Events: Ready(at(5), at(7)), Readings: Every(time.Second, time.Minute)}
 	without := play(t, plan)
-	plan.Rules = []Rules{since(0, 0, 0, 1, 2), since(5, 5, 0, 1, 2, 3), since(7, 7, 0, 1, 2, 3, 4)}
+	plan.Rules = []ServiceRules{since(0, 0, 0, 1, 2), since(5, 5, 0, 1, 2, 3), since(7, 7, 0, 1, 2, 3, 4)}
 	if with := play(t, plan); !reflect.DeepEqual(with, without) {
 		t.Errorf("%+v, want %+v", with, without)
 	}
 }
 
 func TestARulesDrawLiesInItsSpan(t *testing.T) {
-	plan := Plan{Connections: 300, Replicas: 1, Start: Equilibrium, Events: append(Ready(0), Arrive(1000, at(10), at(20))...), Rules: []Rules{since(0, 0, 0), since(12, 18, 0, 1)}, Readings: Every(time.Second, at(20))}
+	plan := SimulationPlan{Connections: 300, Replicas: 1, Start: Equilibrium, Events: append(Ready(0), Arrive(1000, at(10), at(20))...), Rules: []ServiceRules{since(0, 0, 0), since(12, 18, 0, 1)}, Readings: Every(time.Second, at(20))}
 	b := simulate(t, plan, 200)
 	spread := b.Curve(CoV)
 	if spread[12].Low != 1 || spread[15].Low == spread[15].High || spread[19].High == 1 {
@@ -41,13 +43,13 @@ func TestARulesDrawLiesInItsSpan(t *testing.T) {
 // One of two replicas leaves at 5 s, and the rules keep routing to it until 15 s.
 func TestRulesThatLag(t *testing.T) {
 	const connections = 400
-	plan := func(how Departure, rules ...Rules) Plan {
-		return Plan{Connections: connections, Replicas: 2, Start: Equilibrium, Gap: EnvoyGap, Rules: rules, Events: Leave(at(5), how, 1), Readings: Every(at(0.5), time.Minute)}
+	plan := func(how Departure, rules ...ServiceRules) SimulationPlan {
+		return SimulationPlan{Connections: connections, Replicas: 2, Start: Equilibrium, Gap: EnvoyGap, Rules: rules, Events: Leave(at(5), how, 1), Readings: Every(at(0.5), time.Minute)}
 	}
-	lag := []Rules{since(0, 0, 0, 1), since(15, 15, 0)}
+	lag := []ServiceRules{since(0, 0, 0, 1), since(15, 15, 0)}
 	for _, c := range []struct {
 		name        string
-		plan        Plan
+		plan        SimulationPlan
 		least, most float64 // bounds of the longest outage
 	}{
 		{"nobody chooses it when they do not lag", plan(Cut(), since(0, 0, 0, 1), since(5, 5, 0)), 0, 0.5},
@@ -73,9 +75,9 @@ func TestRulesThatLag(t *testing.T) {
 
 // A leaving replica keeps serving its existing and newly accepted connections until it closes them
 // all.
-func TestWhatIsLedToALeavingReplicaIsCutWithIt(t *testing.T) {
-	plan := Plan{
-		Connections: 100, Replicas: 1, Start: Equilibrium, RequestLimit: 5, Gap: EnvoyGap, Rules: []Rules{since(0, 0, 0), since(10, 10, 1)},
+func TestConnectionsRoutedToLeavingReplicaEndWithIt(t *testing.T) {
+	plan := SimulationPlan{
+		Connections: 100, Replicas: 1, Start: Equilibrium, RequestLimit: 5, Gap: EnvoyGap, Rules: []ServiceRules{since(0, 0, 0), since(10, 10, 1)},
 		Events:   slices.Concat(Leave(at(2), Departure{From: at(4), To: at(4), Stops: Span{at(4), at(4)}}, 0), Ready(at(8)), Arrive(40, at(3), at(3))),
 		Readings: Every(time.Second, 2*time.Minute),
 	}

@@ -3,7 +3,7 @@ package connmodel
 import "time"
 
 // SimulatedRun is the result of one simulation.
-type Path struct {
+type SimulatedRun struct {
 	Readings []Reading
 	Connects int // streams opened after time 0, including those of new proxies
 	Refusals int // streams rejected by the request limit
@@ -33,7 +33,7 @@ type Reading struct {
 // Even returns when the pool is balanced again: the first of EvenReadings consecutive readings
 // after the last event that are within the final pool's EvenThreshold. ok is false if that never
 // happens. Readings should be about a second apart.
-func (p *Path) Even() (at time.Duration, ok bool) {
+func (p *SimulatedRun) Even() (at time.Duration, ok bool) {
 	if p.even < 0 {
 		return 0, false
 	}
@@ -42,11 +42,11 @@ func (p *Path) Even() (at time.Duration, ok bool) {
 
 // LastOrphan returns when the last orphan reconnected. ok is false if there were no orphans or some
 // never reconnected.
-func (p *Path) LastOrphan() (at time.Duration, ok bool) {
+func (p *SimulatedRun) LastOrphan() (at time.Duration, ok bool) {
 	return duration(p.lastOrphan), len(p.Outages) > 0 && p.Unserved == 0
 }
 
-func (p *Path) findEven(settled time.Duration, limit float64) {
+func (p *SimulatedRun) findEven(settled time.Duration, limit float64) {
 	p.even = FirstEven(len(p.Readings), func(i int) bool {
 		r := &p.Readings[i]
 		return r.At >= settled && r.Connected > 0 && r.CoV <= limit
@@ -62,8 +62,8 @@ func FirstEven(n int, even func(i int) bool) int {
 			row = 0
 			continue
 		}
-		if row++; row == EvenFor {
-			return i - EvenFor + 1
+		if row++; row == EvenReadings {
+			return i - EvenReadings + 1
 		}
 	}
 	return -1

@@ -38,14 +38,14 @@ func (s Sample) below(x float64) float64 {
 
 // IsWithinCentral reports whether x lies within the given central fraction of the runs, such as
 // 0.99. It is false for an empty sample.
-func (s Sample) Holds(x, share float64) bool {
+func (s Sample) IsWithinCentral(x, share float64) bool {
 	tail := (1 - share) / 2
 	return len(s.Values) > 0 && s.Rank(x) >= tail && 1-s.below(x) >= tail
 }
 
 // UsualRange returns the range of the central 99.9 % of the runs, or of all runs if there are fewer
 // than 2,000. An end that falls among the missing runs is +Inf.
-func (s Sample) Usual() (low, high float64) {
+func (s Sample) UsualRange() (low, high float64) {
 	at := func(i int) float64 {
 		if i < 0 || i >= len(s.Values) {
 			return math.Inf(1)
@@ -60,7 +60,7 @@ func (s Sample) Usual() (low, high float64) {
 // ExtremeRange extrapolates the range that about 100,000 runs would cover from a sample of 1,000.
 // It extends each end by twice the distance between the 10 % and 1 % tail quantiles, which is right
 // for an exponential tail and generous for a normal one. An empty sample gives an empty range.
-func (s Sample) Reach() (low, high float64) {
+func (s Sample) ExtremeRange() (low, high float64) {
 	if len(s.Values) == 0 {
 		return math.Inf(1), math.Inf(-1)
 	}

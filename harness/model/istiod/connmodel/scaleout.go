@@ -29,7 +29,9 @@ func (s ScaleOut) Validate() error {
 }
 
 // FinalPool returns the pool after the scale-out.
-func (s ScaleOut) Fleet() Fleet { return Fleet{s.Connections + s.Joining, s.To, s.Lifetime} }
+func (s ScaleOut) FinalPool() ProxyPool {
+	return ProxyPool{s.Connections + s.Joining, s.To, s.Lifetime}
+}
 
 // Unmoved returns the fraction of connections that have not yet chosen among all replicas at t.
 func (s ScaleOut) Unmoved(t time.Duration) float64 {
@@ -43,17 +45,17 @@ func (s ScaleOut) Unmoved(t time.Duration) float64 {
 // CoV is sqrt(unmoved^2*(To-From)/From*(1-1/N) + baseline^2) at t: the root mean square
 // over runs, which is exact for clients that reconnect at once.
 func (s ScaleOut) CoV(t time.Duration) float64 {
-	return excess(s.Unmoved(t), float64(s.From), s.Fleet())
+	return excess(s.Unmoved(t), float64(s.From), s.FinalPool())
 }
 
 // excess returns the CoV of a pool in which the fraction unmoved is on only carriers replicas and
 // the rest is spread over all. The counts are multinomial. It is 0 without connections.
-func excess(unmoved, carriers float64, f Fleet) float64 {
+func excess(unmoved, carriers float64, f ProxyPool) float64 {
 	if f.Connections <= 0 {
 		return 0
 	}
 	between := unmoved * concentration(f.Replicas, carriers)
-	return math.Sqrt(between*between*(1-1/float64(f.Connections)) + f.Floor()*f.Floor())
+	return math.Sqrt(between*between*(1-1/float64(f.Connections)) + f.BaselineCoV()*f.BaselineCoV())
 }
 
 // concentration is the CoV of connections that all sit evenly on some of k replicas.
@@ -83,18 +85,18 @@ func (s ScaleOut) NewMean(t time.Duration) float64 {
 
 // RebalanceTime returns when the last original connection has ended. It returns false for an
 // unlimited lifetime, with which the pool never rebalances.
-func (s ScaleOut) HardEnd() (time.Duration, bool) {
-	return s.Lifetime.Longest(), !s.Lifetime.Endless()
+func (s ScaleOut) RebalanceTime() (time.Duration, bool) {
+	return s.Lifetime.Longest(), !s.Lifetime.IsUnlimited()
 }
 
 // EvenAt returns when the expected CoV falls to EvenThreshold, found by bisection. With an
 // unlimited lifetime that may never happen.
 func (s ScaleOut) EvenAt() (time.Duration, bool) {
-	limit := s.Fleet().EvenBelow()
+	limit := s.FinalPool().EvenThreshold()
 	if s.CoV(0) <= limit {
 		return 0, true
 	}
-	end, ends := s.HardEnd()
+	end, ends := s.RebalanceTime()
 	if !ends {
 		return 0, false
 	}
@@ -112,8 +114,8 @@ func (s ScaleOut) EvenAt() (time.Duration, bool) {
 // Plan returns a simulation of the scale-out with Envoy's reconnect delay and no request limit. It
 // takes a reading every second for 1.2 times the longest lifetime, or for an hour if that is
 // unlimited.
-func (s ScaleOut) Plan() Plan {
-	return Plan{
+func (s ScaleOut) Plan() SimulationPlan {
+	return SimulationPlan{
 		Connections: s.Connections, Replicas: s.From, Lifetime: s.Lifetime, Start: Equilibrium, Gap: EnvoyGap,
 		Events:   append(Ready(make([]time.Duration, max(0, s.To-s.From))...), Arrive(s.Joining, 0, 0)...),
 		Readings: Every(time.Second, horizon(s.Lifetime)),
@@ -122,7 +124,7 @@ func (s ScaleOut) Plan() Plan {
 
 // horizon returns a duration that covers the rebalancing, plus a margin.
 func horizon(l Lifetime) time.Duration {
-	if l.Endless() {
+	if l.IsUnlimited() {
 		return time.Hour
 	}
 	return l.Longest() + l.Longest()/5

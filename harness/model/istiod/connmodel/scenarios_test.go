@@ -26,14 +26,14 @@ func plateau(b *Bands) (peak, until float64) {
 func halfSecond() BackOff { return BackOff{EnvoyGap, 30 * time.Second} }
 
 func TestMassLossOfTheIncidentsSize(t *testing.T) {
-	lost := func(n int, ready ...time.Duration) Plan {
-		return Plan{
+	lost := func(n int, ready ...time.Duration) SimulationPlan {
+		return SimulationPlan{
 			Connections: 862, Replicas: 24, Lifetime: waiting(15 * time.Minute), Start: Equilibrium, Gap: EnvoyGap, BackOff: halfSecond(), RequestLimit: 20,
-			Events: append(Leave(0, Cut(), First(n)...), Ready(ready...)...), Readings: Every(6*time.Second, 20*time.Minute),
+			Events: append(Leave(0, Cut(), FirstReplicas(n)...), Ready(ready...)...), Readings: Every(6*time.Second, 20*time.Minute),
 		}
 	}
 	for name, c := range map[string]struct {
-		plan        Plan
+		plan        SimulationPlan
 		peak, until float64
 	}{
 		"20 lost, all back at 20 s":              {lost(20, Spaced(20, at(20), at(20))...), 2.24, 13.3},
@@ -51,7 +51,7 @@ func TestMassLossOfTheIncidentsSize(t *testing.T) {
 // A low request limit keeps orphans waiting until replacements are Ready, which reduces the
 // imbalance.
 func TestTheRequestLimitAsAKnob(t *testing.T) {
-	m := MassLoss{Connections: 862, Replicas: 24, Lost: 20, Back: 20, ReadyAfter: 20 * time.Second, Lifetime: waiting(15 * time.Minute)}
+	m := MassLoss{Connections: 862, Replicas: 24, Lost: 20, Replacements: 20, ReadyAfter: 20 * time.Second, Lifetime: waiting(15 * time.Minute)}
 	for _, c := range []struct{ limit, cov, spread, at30, at60 float64 }{
 		{0, 223, 3, 861, 862}, {20, 223, 3, 861, 862}, {5, 142, 3, 754, 861}, {2, 77.5, 3, 604, 861}, {1, 57.5, 4, 435, 829},
 	} {
@@ -69,7 +69,7 @@ func TestCompressedDrills(t *testing.T) {
 	together := ScaleOut{Connections: 300, From: 3, To: 6, Lifetime: waiting(time.Minute)}.Plan()
 	together.Start = Together
 	for name, c := range map[string]struct {
-		plan   Plan
+		plan   SimulationPlan
 		t, cov []float64
 	}{
 		"3 to 6":                    {ScaleOut{300, 0, 3, 6, waiting(time.Minute)}.Plan(), []float64{0, 15, 30, 45, 54, 65, 77}, []float64{101, 79, 59, 38, 26, 15, 12}},
@@ -90,10 +90,10 @@ func TestCompressedDrills(t *testing.T) {
 // Connections and replicas arrive over five minutes, and the end counts from the last replica. The
 // reference values peak at 30 to 40 % for several durations. They end at the last reading above the
 // baseline, which is later than the first of five even readings.
-func TestAFleetThatGrows(t *testing.T) {
+func TestGrowingPool(t *testing.T) {
 	for age, want := range map[time.Duration]float64{15 * time.Minute: 13.5, 30 * time.Minute: 27} {
 		over := 5 * time.Minute
-		b := simulate(t, Plan{
+		b := simulate(t, SimulationPlan{
 			Connections: 1029, Replicas: 24, Lifetime: waiting(age), Start: Equilibrium, Gap: EnvoyGap,
 			Events:   slices.Concat(Arrive(1879, 0, over), Ready(Spaced(10, 0, over)...)),
 			Readings: Every(10*time.Second, 45*time.Minute),
@@ -112,7 +112,7 @@ func TestAFleetThatGrows(t *testing.T) {
 func TestTheGraceDoesNotScale(t *testing.T) {
 	for grace, want := range map[time.Duration][2]time.Duration{WaitsForCut: {77 * time.Second, 44 * time.Second}, ClosesOnGoAway: {66 * time.Second, 33 * time.Second}} {
 		for i, age := range []time.Duration{time.Minute, 30 * time.Second} {
-			if end, ok := (ScaleOut{300, 0, 3, 6, Lifetime{age, grace}}).HardEnd(); !ok || end != want[i] {
+			if end, ok := (ScaleOut{300, 0, 3, 6, Lifetime{age, grace}}).RebalanceTime(); !ok || end != want[i] {
 				t.Errorf("age %v, grace %v: over after %v, want %v", age, grace, end, want[i])
 			}
 		}

@@ -10,7 +10,7 @@ import (
 
 // Simulator runs one plan repeatedly and reuses its buffers. It is not safe for concurrent use.
 type Simulator struct {
-	plan     Plan
+	plan     SimulationPlan
 	events   []Event
 	eventAt  []float64
 	readAt   []float64
@@ -30,20 +30,20 @@ type Simulator struct {
 	where    []int32
 	stamp    []uint32
 	attempt  []uint8
-	like     []Attempt // the observed attempt that times the latest simulated one
+	template []Attempt // the observed attempt that times the latest simulated one
 	ends     []float64 // end of its lifetime, once accepted
 	starts   []float64 // when it is served, once accepted
 	orphaned []float64 // when its replica left; negative for none
 
 	// Indexed by replica.
-	count []int32
-	token []float64 // when it may next admit
-	heard []float64 // when proxies learn that it is Ready
-	gone  []departed
-	seen  []seen
+	count        []int32
+	token        []float64 // when it may next admit
+	discoveredAt []float64 // when proxies learn that it is Ready
+	gone         []departed
+	observed     []replicaAttempts
 
 	ready      []int32   // Ready replicas
-	led        []int32   // replicas in the current rules
+	routable   []int32   // replicas in the current rules
 	rulesAt    []float64 // when each version of the rules takes effect
 	known      int       // replicas that have been Ready
 	arrived    int       // connections created so far
@@ -61,19 +61,19 @@ type Simulator struct {
 type state uint8
 
 const (
-	waits    state = iota // waiting to reconnect; next it tries a replica
-	asks                  // reached a replica; next it is admitted or rejected
-	admitted              // passed the request limit; next it is served
-	served                // connected; next its lifetime ends
-	hangs                 // on a replica that left; next it notices
-	fails                 // failed or rejected; next it backs off
+	waits      state = iota // waiting to reconnect; next it tries a replica
+	requesting              // reached a replica; next it is admitted or rejected
+	admitted                // passed the request limit; next it is served
+	served                  // connected; next its lifetime ends
+	hangs                   // on a replica that left; next it notices
+	fails                   // failed or rejected; next it backs off
 )
 
 // never is later than anything.
 const never = math.MaxFloat64
 
 // NewSimulator validates the plan and returns a Simulator for it.
-func NewSimulator(plan Plan) (*Simulator, error) {
+func NewSimulator(plan SimulationPlan) (*Simulator, error) {
 	if err := plan.Validate(); err != nil {
 		return nil, err
 	}
@@ -84,13 +84,13 @@ func NewSimulator(plan Plan) (*Simulator, error) {
 	s := &Simulator{
 		plan: plan, events: plan.sorted(), life: plan.Lifetime.seconds(), gap: plan.Gap.Seconds(),
 		base: plan.BackOff.Base.Seconds(), cap: plan.BackOff.Cap.Seconds(),
-		limit: plan.Final().EvenBelow(), settled: plan.Settled(),
+		limit: plan.FinalPool().EvenThreshold(), settled: plan.LastEventAt(),
 		state: make([]state, connections), where: make([]int32, connections), stamp: make([]uint32, connections),
-		attempt: make([]uint8, connections), like: make([]Attempt, connections), ends: make([]float64, connections), starts: make([]float64, connections), orphaned: make([]float64, connections),
-		count: make([]int32, replicas), token: make([]float64, replicas), heard: make([]float64, replicas), gone: make([]departed, replicas), ready: make([]int32, 0, replicas),
+		attempt: make([]uint8, connections), template: make([]Attempt, connections), ends: make([]float64, connections), starts: make([]float64, connections), orphaned: make([]float64, connections),
+		count: make([]int32, replicas), token: make([]float64, replicas), discoveredAt: make([]float64, replicas), gone: make([]departed, replicas), ready: make([]int32, 0, replicas),
 		queue: queue{make([]entry, 0, 2*connections)},
 	}
-	s.seen = plan.seen(replicas)
+	s.observed = plan.attemptsByReplica(replicas)
 	if plan.RequestLimit > 0 {
 		s.interval = 1 / plan.RequestLimit
 	}
@@ -106,7 +106,7 @@ func NewSimulator(plan Plan) (*Simulator, error) {
 
 // Run simulates the plan once and overwrites path, reusing its memory. The same seed gives the same
 // result.
-func (s *Simulator) Run(seed uint64, path *Path) {
+func (s *Simulator) Run(seed uint64, path *SimulatedRun) {
 	s.reset(seed, path)
 	read, event, rules := 0, 0, min(1, len(s.plan.Rules))
 	for read < len(s.readAt) {
@@ -116,7 +116,7 @@ func (s *Simulator) Run(seed uint64, path *Path) {
 		}
 		switch now := s.readAt[read]; {
 		case s.eventAt[event] <= min(now, next, s.rulesAt[rules]):
-			s.happen(s.events[event], s.eventAt[event])
+			s.applyEvent(s.events[event], s.eventAt[event])
 			event++
 		case s.rulesAt[rules] <= min(now, next):
 			s.enforce(s.plan.Rules[rules])
@@ -137,8 +137,8 @@ func (s *Simulator) Run(seed uint64, path *Path) {
 	path.findEven(s.settled, s.limit)
 }
 
-func (s *Simulator) reset(seed uint64, path *Path) {
-	*path = Path{Readings: path.Readings[:0], Outages: path.Outages[:0]}
+func (s *Simulator) reset(seed uint64, path *SimulatedRun) {
+	*path = SimulatedRun{Readings: path.Readings[:0], Outages: path.Outages[:0]}
 	s.rng.Seed(seed, scramble(seed))
 	s.queue.heap = s.queue.heap[:0]
 	clear(s.count)
@@ -188,7 +188,7 @@ func (s *Simulator) uniform() float64 { return float64(s.rng.Uint64()>>11) / (1 
 // choices are the replicas among which a connection chooses.
 func (s *Simulator) choices() []int32 {
 	if len(s.plan.Rules) > 0 {
-		return s.led
+		return s.routable
 	}
 	return s.ready
 }
@@ -201,10 +201,10 @@ func (s *Simulator) choose() int32 {
 }
 
 // applyEvent applies one of the plan's events.
-func (s *Simulator) happen(e Event, t float64) {
+func (s *Simulator) applyEvent(e Event, t float64) {
 	switch e.Kind {
 	case ReplicaReady:
-		s.heard[s.known] = t + e.Unheard.Seconds()
+		s.discoveredAt[s.known] = t + e.DiscoveryDelay.Seconds()
 		s.admitReplica()
 	case ConnectionsArrive:
 		for range e.Connections {
@@ -266,8 +266,8 @@ func (s *Simulator) leave(replica int32, how Departure, t float64) {
 // hang leaves a connection on a replica that left until it notices.
 func (s *Simulator) hang(i int32, how Departure, t float64) {
 	notices, u := t, s.uniform()
-	if n := len(how.Seen); n > 0 {
-		notices += how.Seen[int(u*float64(n))].Seconds()
+	if n := len(how.Observed); n > 0 {
+		notices += how.Observed[int(u*float64(n))].Seconds()
 	} else {
 		notices += how.From.Seconds() + u*(how.To-how.From).Seconds()
 	}
@@ -295,7 +295,7 @@ func (s *Simulator) lose(i int32, t float64) float64 {
 }
 
 // step processes the first entry of the queue.
-func (s *Simulator) step(path *Path) {
+func (s *Simulator) step(path *SimulatedRun) {
 	e := s.queue.heap[0]
 	if s.stamp[e.conn] != e.stamp {
 		s.queue.pop()
@@ -310,7 +310,7 @@ func (s *Simulator) step(path *Path) {
 }
 
 // next advances a connection to its next state and returns the time of its next event.
-func (s *Simulator) next(i int32, t float64, path *Path) float64 {
+func (s *Simulator) next(i int32, t float64, path *SimulatedRun) float64 {
 	switch s.state[i] {
 	case served:
 		r := s.where[i]
@@ -326,43 +326,43 @@ func (s *Simulator) next(i int32, t float64, path *Path) float64 {
 	case fails:
 		s.state[i] = waits
 		return s.backOff(i, t)
-	case asks:
+	case requesting:
 		s.state[i] = waits
-		return s.ask(i, t, path)
+		return s.requestAdmission(i, t, path)
 	}
 	return s.try(i, t, path)
 }
 
 // try chooses a replica and starts a connection attempt, which may take time.
-func (s *Simulator) try(i int32, t float64, path *Path) float64 {
-	heard := func(r int32) bool { return s.heard[r] <= t }
+func (s *Simulator) try(i int32, t float64, path *SimulatedRun) float64 {
+	heard := func(r int32) bool { return s.discoveredAt[r] <= t }
 	if !slices.ContainsFunc(s.choices(), heard) {
 		return s.backOff(i, t)
 	}
 	for s.where[i] = s.choose(); !heard(s.where[i]); {
 		s.where[i] = s.choose()
 	}
-	s.like[i] = s.seen[s.where[i]].begun.Nearest(time.Duration(t * float64(time.Second)))
-	if asked := s.like[i].Accepted + s.like[i].Held; asked > 0 {
-		s.state[i] = asks
+	s.template[i] = s.observed[s.where[i]].begun.Nearest(time.Duration(t * float64(time.Second)))
+	if asked := s.template[i].Accepted + s.template[i].LimiterDelay; asked > 0 {
+		s.state[i] = requesting
 		return t + asked.Seconds()
 	}
-	return s.ask(i, t, path)
+	return s.requestAdmission(i, t, path)
 }
 
 // requestAdmission applies the replica's request limit. The stream is admitted within a second or
 // rejected.
-func (s *Simulator) ask(i int32, t float64, path *Path) float64 {
+func (s *Simulator) requestAdmission(i int32, t float64, path *SimulatedRun) float64 {
 	r := s.where[i]
 	gone := s.gone[r]
 	if gone.refuses(t) {
-		return s.inVain(i, gone, t)
+		return s.failAttempt(i, gone, t)
 	}
 	start := t
 	if s.interval > 0 {
 		if start = max(t, s.token[r]); start-t > 1 {
 			s.refusals++
-			if refusal := s.like[i].Refusal; refusal > 0 {
+			if refusal := s.template[i].Refusal; refusal > 0 {
 				s.state[i] = fails
 				return t + refusal.Seconds()
 			}
@@ -370,7 +370,7 @@ func (s *Simulator) ask(i int32, t float64, path *Path) float64 {
 		}
 		s.token[r] = start + s.interval
 	}
-	start += s.seen[r].admitted.Nearest(time.Duration(start * float64(time.Second))).Answer.Seconds()
+	start += s.observed[r].admitted.Nearest(time.Duration(start * float64(time.Second))).FirstResponse.Seconds()
 	s.starts[i] = start
 	if gone.refuses(start) { // the replica closes the connection during the wait
 		return s.fail(i, gone.cut)
@@ -379,7 +379,7 @@ func (s *Simulator) ask(i int32, t float64, path *Path) float64 {
 	// stream.
 	s.ends[i] = never
 	if !s.life.endless {
-		s.ends[i] = t - s.like[i].Held.Seconds() + s.life.life(s.uniform())
+		s.ends[i] = t - s.template[i].LimiterDelay.Seconds() + s.life.life(s.uniform())
 	}
 	if start > t {
 		s.state[i] = admitted
@@ -389,15 +389,15 @@ func (s *Simulator) ask(i int32, t float64, path *Path) float64 {
 }
 
 func (s *Simulator) backOff(i int32, t float64) float64 {
-	most := min(s.cap, math.Ldexp(s.base, int(s.attempt[i])))
+	maximum := min(s.cap, math.Ldexp(s.base, int(s.attempt[i])))
 	if s.attempt[i] < math.MaxUint8 {
 		s.attempt[i]++
 	}
-	return t + s.uniform()*most
+	return t + s.uniform()*maximum
 }
 
 // establish counts a stream that waited, and returns when its life ends.
-func (s *Simulator) establish(i int32, t float64, path *Path) float64 {
+func (s *Simulator) establish(i int32, t float64, path *SimulatedRun) float64 {
 	s.waiting--
 	s.connects++
 	if since := s.orphaned[i]; since >= 0 {

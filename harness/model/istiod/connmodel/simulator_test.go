@@ -29,7 +29,7 @@ func within4(t *testing.T, b *Bands, form func(time.Duration) float64) {
 	}
 }
 
-func simulate(t *testing.T, plan Plan, runs int) *Bands {
+func simulate(t *testing.T, plan SimulationPlan, runs int) *Bands {
 	t.Helper()
 	b, err := Simulate(t.Context(), plan, runs, 7)
 	if err != nil {
@@ -38,32 +38,32 @@ func simulate(t *testing.T, plan Plan, runs int) *Bands {
 	return b
 }
 
-func TestWithoutEventsAFleetStaysAtTheFloor(t *testing.T) {
+func TestIdlePoolStaysAtBaseline(t *testing.T) {
 	for _, grace := range []time.Duration{WaitsForCut, ClosesOnGoAway} {
-		plan := Plan{Connections: 400, Replicas: 8, Lifetime: Lifetime{time.Minute, grace}, Start: Equilibrium, Readings: Every(20*time.Second, 5*time.Minute)}
+		plan := SimulationPlan{Connections: 400, Replicas: 8, Lifetime: Lifetime{time.Minute, grace}, Start: Equilibrium, Readings: Every(20*time.Second, 5*time.Minute)}
 		b := simulate(t, plan, 1000)
-		within4(t, b, func(time.Duration) float64 { return plan.Final().Floor() })
+		within4(t, b, func(time.Duration) float64 { return plan.FinalPool().BaselineCoV() })
 		rate := b.Connects.Mean() / 300
-		near(t, "reconnects a second", rate, plan.Final().ReconnectRate(), 4*b.Connects.SD()/300/math.Sqrt(1000))
+		near(t, "reconnects a second", rate, plan.FinalPool().ReconnectRate(), 4*b.Connects.SD()/300/math.Sqrt(1000))
 	}
 }
 
-func TestScaleOutFollowsItsForm(t *testing.T) {
+func TestScaleOutMatchesFormula(t *testing.T) {
 	for _, grace := range []time.Duration{WaitsForCut, ClosesOnGoAway} {
 		s := ScaleOut{Connections: 300, From: 3, To: 6, Lifetime: Lifetime{time.Minute, grace}}
-		plan := Plan{Connections: 300, Replicas: 3, Lifetime: s.Lifetime, Start: Equilibrium, Events: Ready(0, 0, 0), Readings: Every(6*time.Second, 90*time.Second)}
+		plan := SimulationPlan{Connections: 300, Replicas: 3, Lifetime: s.Lifetime, Start: Equilibrium, Events: Ready(0, 0, 0), Readings: Every(6*time.Second, 90*time.Second)}
 		within4(t, simulate(t, plan, 1000), s.CoV)
 	}
 	grown := ScaleOut{Connections: 150, Joining: 150, From: 3, To: 6, Lifetime: waiting(time.Minute)}
-	plan := Plan{Connections: 150, Replicas: 3, Lifetime: grown.Lifetime, Start: Equilibrium, Events: append(Ready(0, 0, 0), Arrive(150, 0, 0)...), Readings: Every(6*time.Second, 60*time.Second)}
+	plan := SimulationPlan{Connections: 150, Replicas: 3, Lifetime: grown.Lifetime, Start: Equilibrium, Events: append(Ready(0, 0, 0), Arrive(150, 0, 0)...), Readings: Every(6*time.Second, 60*time.Second)}
 	within4(t, simulate(t, plan, 1000), grown.CoV)
 }
 
-func TestMassLossFollowsItsForm(t *testing.T) {
-	m := MassLoss{Connections: 400, Replicas: 8, Lost: 6, Back: 6, ReadyAfter: 15 * time.Second, Lifetime: waiting(time.Minute)}
-	plan := Plan{
+func TestMassLossMatchesFormula(t *testing.T) {
+	m := MassLoss{Connections: 400, Replicas: 8, Lost: 6, Replacements: 6, ReadyAfter: 15 * time.Second, Lifetime: waiting(time.Minute)}
+	plan := SimulationPlan{
 		Connections: 400, Replicas: 8, Lifetime: m.Lifetime, Start: Equilibrium,
-		Events:   append(Leave(0, Cut(), First(6)...), Ready(slices.Repeat([]time.Duration{15 * time.Second}, 6)...)...),
+		Events:   append(Leave(0, Cut(), FirstReplicas(6)...), Ready(slices.Repeat([]time.Duration{15 * time.Second}, 6)...)...),
 		Readings: Spaced(12, 20*time.Second, 77*time.Second),
 	}
 	b := simulate(t, plan, 1000)
@@ -73,8 +73,8 @@ func TestMassLossFollowsItsForm(t *testing.T) {
 	}
 }
 
-func TestTheEchoComesAgain(t *testing.T) {
-	m := MassLoss{Connections: 400, Replicas: 8, Lost: 6, Back: 6, ReadyAfter: 15 * time.Second, Lifetime: waiting(time.Minute)}
+func TestReconnectWaveRepeats(t *testing.T) {
+	m := MassLoss{Connections: 400, Replicas: 8, Lost: 6, Replacements: 6, ReadyAfter: 15 * time.Second, Lifetime: waiting(time.Minute)}
 	plan := referencePlans()["mass-loss-no-limit"]
 	plan.Gap, plan.Readings = 0, []time.Duration{at(2), at(64), at(65), at(77), at(130), at(154)}
 	rates := simulate(t, plan, 1000).Curve(Connects)
@@ -82,8 +82,8 @@ func TestTheEchoComesAgain(t *testing.T) {
 	// convolved with the jitter, so it lies within twice the bounds.
 	near(t, "dead time", rates[1].Mean, m.DeadRate(), 0.1)
 	near(t, "first wave", rates[3].Mean, m.WaveRate()+m.DeadRate(), 0.6)
-	if second := rates[5].Mean; second < 2*m.Fleet().ReconnectRate() || second > rates[3].Mean {
-		t.Errorf("second wave of %g a second after %g, in equilibrium %g", second, rates[3].Mean, m.Fleet().ReconnectRate())
+	if second := rates[5].Mean; second < 2*m.FinalPool().ReconnectRate() || second > rates[3].Mean {
+		t.Errorf("second wave of %g a second after %g, in equilibrium %g", second, rates[3].Mean, m.FinalPool().ReconnectRate())
 	}
 }
 
@@ -100,14 +100,14 @@ func TestHowOrphansLearn(t *testing.T) {
 		{"silence is noticed by keepalive", Silence(30*time.Second, 40*time.Second), WaitsForCut, 30, 40.5},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s, err := NewSimulator(Plan{
+			s, err := NewSimulator(SimulationPlan{
 				Connections: 200, Replicas: 4, Lifetime: Lifetime{time.Minute, c.grace}, Start: Equilibrium, Gap: EnvoyGap,
 				Events: Leave(5*time.Second, c.how, 1), Readings: Every(time.Second, time.Minute),
 			})
 			if err != nil {
 				t.Fatal(err)
 			}
-			var path Path
+			var path SimulatedRun
 			s.Run(1, &path)
 			if len(path.Outages) < 20 || path.Unserved > 0 {
 				t.Fatalf("%d orphans served again, %d not", len(path.Outages), path.Unserved)
@@ -126,7 +126,7 @@ func TestHowOrphansLearn(t *testing.T) {
 	}
 }
 
-func TestWhenAFleetIsEvenAgain(t *testing.T) {
+func TestTimeToRebalance(t *testing.T) {
 	plan := referencePlans()["mass-loss-no-limit"]
 	plan.Readings = Every(time.Second, 2*time.Minute)
 	b := simulate(t, plan, 300)
@@ -145,7 +145,7 @@ func TestWhenAFleetIsEvenAgain(t *testing.T) {
 	if _, ok := b.Even.Quantile(0.5); ok {
 		t.Error("a quantile of nothing")
 	}
-	var short Path
+	var short SimulatedRun
 	plan.Events, plan.Readings = nil, Every(time.Second, 3*time.Second)
 	s, err := NewSimulator(plan)
 	if err != nil {
@@ -157,15 +157,15 @@ func TestWhenAFleetIsEvenAgain(t *testing.T) {
 	}
 }
 
-func TestNobodyReadyIsNotBalance(t *testing.T) {
-	s, err := NewSimulator(Plan{
+func TestNoReadyReplicaIsNotBalanced(t *testing.T) {
+	s, err := NewSimulator(SimulationPlan{
 		Connections: 50, Replicas: 2, Lifetime: waiting(time.Minute), Start: Equilibrium, RequestLimit: 20,
 		Events: Leave(10*time.Second, Cut(), 0, 1), Readings: Every(time.Second, time.Minute),
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	var path Path
+	var path SimulatedRun
 	s.Run(1, &path)
 	last := path.Readings[60]
 	if last.Ready != 0 || last.Connected != 0 || last.CoV != 0 || last.Waiting != 50 || path.Unserved == 0 {
@@ -181,19 +181,19 @@ func TestNobodyReadyIsNotBalance(t *testing.T) {
 
 func TestARestartMovesEverythingAtOnce(t *testing.T) {
 	for _, c := range []struct{ batch, events int }{{8, 16}, {2, 16}, {3, 16}} {
-		plan := Plan{
+		plan := SimulationPlan{
 			Connections: 400, Replicas: 8, Lifetime: waiting(15 * time.Minute), Start: Equilibrium, Gap: EnvoyGap,
 			Events:   Restart{Replicas: 8, Batch: c.batch, ReadyAfter: 10 * time.Second, How: Cut()}.Events(),
 			Readings: Every(time.Second, 2*time.Minute),
 		}
-		if len(plan.Events) != c.events || plan.Final().Replicas != 8 {
-			t.Fatalf("batches of %d: %d events, %d replicas", c.batch, len(plan.Events), plan.Final().Replicas)
+		if len(plan.Events) != c.events || plan.FinalPool().Replicas != 8 {
+			t.Fatalf("batches of %d: %d events, %d replicas", c.batch, len(plan.Events), plan.FinalPool().Replicas)
 		}
 		s, err := NewSimulator(plan)
 		if err != nil {
 			t.Fatal(err)
 		}
-		var path Path
+		var path SimulatedRun
 		s.Run(1, &path)
 		for _, r := range path.Readings {
 			if r.Ready != 8 {
@@ -210,43 +210,45 @@ func TestARestartMovesEverythingAtOnce(t *testing.T) {
 }
 
 func TestPlansThatAreRefused(t *testing.T) {
-	good := Plan{Connections: 10, Replicas: 2, Lifetime: waiting(time.Minute), Start: Equilibrium, Readings: Every(time.Second, time.Minute)}
+	good := SimulationPlan{Connections: 10, Replicas: 2, Lifetime: waiting(time.Minute), Start: Equilibrium, Readings: Every(time.Second, time.Minute)}
 	if _, err := NewSimulator(good); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
-		change func(*Plan)
+		change func(*SimulationPlan)
 		want   string
 	}{
-		{func(p *Plan) { p.Connections = -1 }, "0 or more"},
-		{func(p *Plan) { p.Replicas = 0 }, "on no replica"},
-		{func(p *Plan) { p.Connections = 1 << 25 }, "at most"},
-		{func(p *Plan) { p.Lifetime.Age = time.Millisecond }, "at least 1s"},
-		{func(p *Plan) { p.Start = "slow" }, "neither"},
-		{func(p *Plan) { p.RequestLimit = math.NaN() }, "request limit"},
-		{func(p *Plan) { p.RequestLimit = -1 }, "request limit"},
-		{func(p *Plan) { p.Gap = -1 }, "gap"},
-		{func(p *Plan) { p.BackOff = BackOff{Cap: time.Second} }, "back-off"},
-		{func(p *Plan) { p.BackOff = BackOff{Base: 2, Cap: 1} }, "back-off"},
-		{func(p *Plan) { p.Readings = nil }, "no readings"},
-		{func(p *Plan) { p.Readings = []time.Duration{2, 1} }, "order"},
-		{func(p *Plan) { p.Events = Leave(1, Cut(), 2) }, "only 0 to 1"},
-		{func(p *Plan) { p.Events = append(Leave(1, Cut(), 2), Ready(2)...) }, "only 0 to 1"},
-		{func(p *Plan) { p.Events = Leave(1, Cut(), 1, 1) }, "left before"},
-		{func(p *Plan) { p.Events = Leave(-1, Cut(), 1) }, "before 0"},
-		{func(p *Plan) { p.Events = Leave(1, Silence(40, 30), 1) }, "in order"},
-		{func(p *Plan) { p.Events = Leave(1, Departure{From: 2, To: 2, Stops: Span{1, 3}}, 1) }, "before connections end"},
-		{func(p *Plan) { p.Events = Leave(1, Departure{Stops: Span{3, 1}}, 1) }, "in order"},
-		{func(p *Plan) { p.Rules = []Rules{{Since: Span{1, 1}, Replicas: First(2)}} }, "since 0"},
-		{func(p *Plan) { p.Rules = []Rules{{}} }, "name no replica"},
-		{func(p *Plan) { p.Rules = []Rules{{Replicas: First(2)}, {Since: Span{2, 1}}} }, "in order"},
-		{func(p *Plan) { p.Rules = []Rules{{Replicas: First(2)}, {Since: Span{1, 3}}, {Since: Span{2, 2}}} }, "in order"},
-		{func(p *Plan) { p.Rules = []Rules{{Replicas: First(3)}} }, "not been Ready"},
-		{func(p *Plan) {
-			p.Events, p.Rules = Ready(2), []Rules{{Replicas: First(2)}, {Since: Span{1, 3}, Replicas: First(3)}}
+		{func(p *SimulationPlan) { p.Connections = -1 }, "0 or more"},
+		{func(p *SimulationPlan) { p.Replicas = 0 }, "on no replica"},
+		{func(p *SimulationPlan) { p.Connections = 1 << 25 }, "at most"},
+		{func(p *SimulationPlan) { p.Lifetime.Age = time.Millisecond }, "at least 1s"},
+		{func(p *SimulationPlan) { p.Start = "slow" }, "neither"},
+		{func(p *SimulationPlan) { p.RequestLimit = math.NaN() }, "request limit"},
+		{func(p *SimulationPlan) { p.RequestLimit = -1 }, "request limit"},
+		{func(p *SimulationPlan) { p.Gap = -1 }, "gap"},
+		{func(p *SimulationPlan) { p.BackOff = BackOff{Cap: time.Second} }, "back-off"},
+		{func(p *SimulationPlan) { p.BackOff = BackOff{Base: 2, Cap: 1} }, "back-off"},
+		{func(p *SimulationPlan) { p.Readings = nil }, "no readings"},
+		{func(p *SimulationPlan) { p.Readings = []time.Duration{2, 1} }, "order"},
+		{func(p *SimulationPlan) { p.Events = Leave(1, Cut(), 2) }, "only 0 to 1"},
+		{func(p *SimulationPlan) { p.Events = append(Leave(1, Cut(), 2), Ready(2)...) }, "only 0 to 1"},
+		{func(p *SimulationPlan) { p.Events = Leave(1, Cut(), 1, 1) }, "left before"},
+		{func(p *SimulationPlan) { p.Events = Leave(-1, Cut(), 1) }, "before 0"},
+		{func(p *SimulationPlan) { p.Events = Leave(1, Silence(40, 30), 1) }, "in order"},
+		{func(p *SimulationPlan) { p.Events = Leave(1, Departure{From: 2, To: 2, Stops: Span{1, 3}}, 1) }, "before connections end"},
+		{func(p *SimulationPlan) { p.Events = Leave(1, Departure{Stops: Span{3, 1}}, 1) }, "in order"},
+		{func(p *SimulationPlan) { p.Rules = []ServiceRules{{Since: Span{1, 1}, Replicas: FirstReplicas(2)}} }, "since 0"},
+		{func(p *SimulationPlan) { p.Rules = []ServiceRules{{}} }, "name no replica"},
+		{func(p *SimulationPlan) { p.Rules = []ServiceRules{{Replicas: FirstReplicas(2)}, {Since: Span{2, 1}}} }, "in order"},
+		{func(p *SimulationPlan) {
+			p.Rules = []ServiceRules{{Replicas: FirstReplicas(2)}, {Since: Span{1, 3}}, {Since: Span{2, 2}}}
+		}, "in order"},
+		{func(p *SimulationPlan) { p.Rules = []ServiceRules{{Replicas: FirstReplicas(3)}} }, "not been Ready"},
+		{func(p *SimulationPlan) {
+			p.Events, p.Rules = Ready(2), []ServiceRules{{Replicas: FirstReplicas(2)}, {Since: Span{1, 3}, Replicas: FirstReplicas(3)}}
 		}, "not been Ready"},
-		{func(p *Plan) { p.Events = []Event{{Kind: ConnectionsArrive, Connections: -1}} }, "arrive"},
-		{func(p *Plan) { p.Events = []Event{{Kind: "sleeps"}} }, "unknown event"},
+		{func(p *SimulationPlan) { p.Events = []Event{{Kind: ConnectionsArrive, Connections: -1}} }, "arrive"},
+		{func(p *SimulationPlan) { p.Events = []Event{{Kind: "sleeps"}} }, "unknown event"},
 	} {
 		plan := good
 		c.change(&plan)
@@ -255,18 +257,18 @@ func TestPlansThatAreRefused(t *testing.T) {
 		}
 	}
 	good.Events = append(Ready(1), Leave(2, Cut(), 2)...)
-	good.Rules = []Rules{{Replicas: First(2)}, {Since: Span{2, 3}, Replicas: First(3)}, {Since: Span{3, 3}}}
+	good.Rules = []ServiceRules{{Replicas: FirstReplicas(2)}, {Since: Span{2, 3}, Replicas: FirstReplicas(3)}, {Since: Span{3, 3}}}
 	if err := good.Validate(); err != nil {
 		t.Errorf("a replica that comes and leaves: %v", err)
 	}
 }
 
-func TestARunTakesNoMemory(t *testing.T) {
+func TestRunDoesNotAllocate(t *testing.T) {
 	s, err := NewSimulator(incidentPlan(time.Minute, 2*time.Minute))
 	if err != nil {
 		t.Fatal(err)
 	}
-	var path Path
+	var path SimulatedRun
 	s.Run(1, &path)
 	if n := testing.AllocsPerRun(5, func() { s.Run(1, &path) }); n != 0 {
 		t.Errorf("%g allocations in a run", n)
@@ -275,7 +277,7 @@ func TestARunTakesNoMemory(t *testing.T) {
 
 // A successful connection resets the back-off, even after many rejections.
 func TestBackOffBeginsAnew(t *testing.T) {
-	b := simulate(t, Plan{
+	b := simulate(t, SimulationPlan{
 		Connections: 60, Replicas: 1, Start: Equilibrium, RequestLimit: 5, Gap: EnvoyGap,
 		Events:   slices.Concat(Ready(0, 200*time.Second), Leave(0, Cut(), 0), Leave(200*time.Second, Cut(), 1)),
 		Readings: []time.Duration{at(5), at(10), at(190), at(205), at(210)},

@@ -28,7 +28,7 @@ func (b *Bands) tolerance(m Metric, readings []int) ([]Band, Tolerance) {
 	var scratch []float32
 	for i, reading := range readings {
 		bands[i], scratch = b.band(m, reading, scratch)
-		grain := b.grain(m, reading, bands[i].Mean)
+		grain := b.resolution(m, reading, bands[i].Mean)
 		for run, v := range b.column(m, reading) {
 			d := bands[i].distance(float64(v), grain)
 			scatter[run] += d * d
@@ -48,7 +48,7 @@ func (b *Bands) tolerance(m Metric, readings []int) ([]Band, Tolerance) {
 func limits(off []float64) (usual, reach float64) {
 	sample := newSample(slices.Clone(off), 0)
 	usual, _ = sample.Quantile(coverage)
-	_, reach = sample.Reach()
+	_, reach = sample.ExtremeRange()
 	return usual, reach
 }
 
@@ -64,14 +64,14 @@ type Outcome struct {
 	Inside bool
 	// WithinChance is true if the run is inside the tolerance, or outside by no more than random
 	// variation can explain.
-	Chance    bool
-	Outside   int     // readings outside the band
-	Share     float64 // Outside as a fraction of all readings
-	Scatter   float64 // see Tolerance
-	Distance  float64 // largest distance from the mean, in standard deviations
-	Worst     Observation
-	WorstBand Band
-	Tolerance Tolerance
+	WithinChance bool
+	Outside      int     // readings outside the band
+	Share        float64 // Outside as a fraction of all readings
+	Scatter      float64 // see Tolerance
+	Distance     float64 // largest distance from the mean, in standard deviations
+	Worst        Observation
+	WorstBand    Band
+	Tolerance    Tolerance
 }
 
 // Check compares one run's observations with the bands. There must be at least one, and each must
@@ -95,17 +95,17 @@ func (b *Bands) Check(m Metric, observed []Observation) (Outcome, error) {
 		readings[i] = at
 	}
 	bands, tolerance := b.tolerance(m, readings)
-	return b.hold(m, observed, readings, bands, tolerance), nil
+	return b.compare(m, observed, readings, bands, tolerance), nil
 }
 
 // compare computes the Outcome. readings and bands hold each observation's reading index and band.
-func (b *Bands) hold(m Metric, observed []Observation, readings []int, bands []Band, tolerance Tolerance) Outcome {
+func (b *Bands) compare(m Metric, observed []Observation, readings []int, bands []Band, tolerance Tolerance) Outcome {
 	out := Outcome{Metric: m, Tolerance: tolerance, Distance: -1}
 	for i, o := range observed {
 		if !bands[i].holds(o.Value) {
 			out.Outside++
 		}
-		d := bands[i].distance(o.Value, b.grain(m, readings[i], bands[i].Mean))
+		d := bands[i].distance(o.Value, b.resolution(m, readings[i], bands[i].Mean))
 		out.Scatter += d * d
 		if d > out.Distance {
 			out.Distance, out.Worst, out.WorstBand = d, o, bands[i]
@@ -114,7 +114,7 @@ func (b *Bands) hold(m Metric, observed []Observation, readings []int, bands []B
 	out.Scatter = math.Sqrt(out.Scatter / float64(len(observed)))
 	out.Share = float64(out.Outside) / float64(len(observed))
 	out.Inside = out.Scatter <= tolerance.Scatter*(1+rounding) && out.Distance <= tolerance.Distance*(1+rounding)
-	out.Chance = out.Scatter <= tolerance.scatterReach && out.Distance <= tolerance.distanceReach
+	out.WithinChance = out.Scatter <= tolerance.scatterReach && out.Distance <= tolerance.distanceReach
 	return out
 }
 

@@ -17,8 +17,8 @@ type kernel struct {
 
 	pool, left time.Duration // remaining quota, and time until the period ends
 	active     bool          // the timer runs
-	asked      bool          // CPU time was requested in this period
-	cpumodel.Count
+	requested  bool          // CPU time was requested in this period
+	cpumodel.CPUStats
 }
 
 type cpu struct {
@@ -72,7 +72,7 @@ func (k *kernel) take(c *cpu) {
 	if !k.active {
 		k.active, k.left = true, cpumodel.Period
 	}
-	k.asked = true
+	k.requested = true
 	got := min(k.pool, cpumodel.Slice-c.has)
 	k.pool -= got
 	c.has += got
@@ -87,11 +87,11 @@ func (k *kernel) end() {
 	k.Periods++
 	k.pool = min(k.pool+k.limit.Quota(), k.limit.Quota())
 	k.left = cpumodel.Period
-	if !waiting && !k.asked {
+	if !waiting && !k.requested {
 		k.active = false
 		return
 	}
-	k.asked = false
+	k.requested = false
 	if !waiting {
 		return
 	}
@@ -104,7 +104,7 @@ func (k *kernel) end() {
 			c.waits = c.has <= 0
 		}
 	}
-	k.asked = true
+	k.requested = true
 }
 
 // load generates bursts of work on some CPUs, with pauses between them.
@@ -143,23 +143,23 @@ func TestBoundsHoldForAnyLoad(t *testing.T) {
 			rng: rng, until: make([]time.Duration, cpus), busy: make([]bool, cpus),
 			burst: time.Duration(1+rng.IntN(300)) * ms, pause: time.Duration(1+rng.IntN(500)) * ms,
 		}
-		var marks []cpumodel.Count
+		var marks []cpumodel.CPUStats
 		for k.Span < 8*time.Second {
 			if k.Span%time.Second == 0 {
-				marks = append(marks, k.Count)
+				marks = append(marks, k.CPUStats)
 			}
 			k.advance(l.at(k.Span))
 		}
 		for i := range marks {
 			for j := i + 1; j < len(marks); j++ {
 				c := between(marks[i], marks[j])
-				a := cpumodel.Account{Limit: limit, CPUs: cpus}
-				if c.Throttled > a.Most(c) || c.Throttled < a.Least(c) || c.Use > a.MostUse(c.Span) || c.Periods > cpumodel.MostPeriods(c.Span) {
-					t.Fatalf("limit %s on %d CPUs, bursts of %s every %s: %+v, throttled %d to %d, use up to %s", limit, cpus, l.burst, l.pause, c, a.Least(c), a.Most(c), a.MostUse(c.Span))
+				a := cpumodel.Cgroup{Limit: limit, CPUs: cpus}
+				if c.Throttled > a.MaxThrottled(c) || c.Throttled < a.MinThrottled(c) || c.Use > a.MaxUsage(c.Span) || c.Periods > cpumodel.MaxPeriods(c.Span) {
+					t.Fatalf("limit %s on %d CPUs, bursts of %s every %s: %+v, throttled %d to %d, use up to %s", limit, cpus, l.burst, l.pause, c, a.MinThrottled(c), a.MaxThrottled(c), a.MaxUsage(c.Span))
 				}
 				if c.Throttled > 0 {
 					throttled++
-					if 4*c.Throttled >= 3*a.Most(c) {
+					if 4*c.Throttled >= 3*a.MaxThrottled(c) {
 						tight++
 					}
 				}
@@ -171,8 +171,8 @@ func TestBoundsHoldForAnyLoad(t *testing.T) {
 	}
 }
 
-func between(a, b cpumodel.Count) cpumodel.Count {
-	return cpumodel.Count{Span: b.Span - a.Span, Use: b.Use - a.Use, Lost: b.Lost - a.Lost, Periods: b.Periods - a.Periods, Throttled: b.Throttled - a.Throttled}
+func between(a, b cpumodel.CPUStats) cpumodel.CPUStats {
+	return cpumodel.CPUStats{Span: b.Span - a.Span, Use: b.Use - a.Use, Lost: b.Lost - a.Lost, Periods: b.Periods - a.Periods, Throttled: b.Throttled - a.Throttled}
 }
 
 // An idle cgroup's periods are not counted, and steady use at the limit is never throttled. Usage
@@ -184,20 +184,20 @@ func TestIdleAndSteadyGroups(t *testing.T) {
 		idle.advance([]bool{idle.Span < 10*ms, false})
 	}
 	if idle.Periods != 2 || idle.Throttled != 0 {
-		t.Errorf("idle: %+v, want the period in which it was busy and one more", idle.Count)
+		t.Errorf("idle: %+v, want the period in which it was busy and one more", idle.CPUStats)
 	}
 	steady := newKernel(600, 2)
 	for steady.Span < 5*time.Second {
 		steady.advance([]bool{steady.Span%(10*ms) < 59*ms/10, false})
 	}
 	if steady.Throttled != 0 || steady.Use < 2900*ms {
-		t.Errorf("steady: %+v", steady.Count)
+		t.Errorf("steady: %+v", steady.CPUStats)
 	}
 	bursts := newKernel(600, 2)
 	for bursts.Span < 5*time.Second {
 		bursts.advance([]bool{bursts.Use < (bursts.Span/time.Second+1)*200*ms, false})
 	}
 	if bursts.Throttled < 14 || bursts.Throttled > 16 {
-		t.Errorf("200 ms of work each second: %+v, want three throttled periods in each", bursts.Count)
+		t.Errorf("200 ms of work each second: %+v, want three throttled periods in each", bursts.CPUStats)
 	}
 }

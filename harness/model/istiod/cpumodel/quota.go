@@ -85,7 +85,7 @@ func (l Limit) ChartProcs() int { return int((l + Core - 1) / Core) }
 func (l Limit) RuntimeProcs(cpus int) int { return min(max(l.ChartProcs(), 2), cpus) }
 
 // MaxPeriods returns the most CFS periods that can be counted within span.
-func MostPeriods(span time.Duration) int64 { return int64(span/Period) + 1 }
+func MaxPeriods(span time.Duration) int64 { return int64(span/Period) + 1 }
 
 // Burst describes CPU-bound work that only the limit slows down.
 type Burst struct {
@@ -111,14 +111,14 @@ func (l Limit) Burst(work time.Duration, procs int) Burst {
 }
 
 // Cgroup describes a CPU-limited cgroup whose usage is compared with the kernel's counters.
-type Account struct {
+type Cgroup struct {
 	Limit Limit
 	// CPUs is the number of CPUs of the machine.
 	CPUs int
 }
 
 // CPUStats holds the increase of a cgroup's CPU counters over Span.
-type Count struct {
+type CPUStats struct {
 	Span time.Duration
 	// Use is the CPU time used. Lost is the throttled time, summed over all CPUs.
 	Use, Lost          time.Duration
@@ -127,43 +127,43 @@ type Count struct {
 
 // MinThrottledUsage returns the minimum CPU time used in a throttled period: the quota minus the
 // slices that other CPUs hold. It is 0 or less if they can hold the whole quota.
-func (a Account) Exhausted() time.Duration {
+func (a Cgroup) MinThrottledUsage() time.Duration {
 	return a.Limit.Quota() - time.Duration(a.CPUs-1)*Slice
 }
 
 // carryOver returns the uncertainty at the start of a span: the quota used earlier in its first
 // period, plus the slices that CPUs held or overran.
-func (a Account) edge() time.Duration {
+func (a Cgroup) carryOver() time.Duration {
 	return a.Limit.Quota() + time.Duration(a.CPUs)*(Slice+Tick)
 }
 
 // MaxThrottled returns how many periods can have been throttled, given that each used up the quota.
-func (a Account) Most(c Count) int64 {
-	if a.Exhausted() <= 0 {
+func (a Cgroup) MaxThrottled(c CPUStats) int64 {
+	if a.MinThrottledUsage() <= 0 {
 		return c.Periods
 	}
-	return min(c.Periods, int64((c.Use+a.edge())/a.Exhausted()))
+	return min(c.Periods, int64((c.Use+a.carryOver())/a.MinThrottledUsage()))
 }
 
 // MinThrottled returns how many periods must have been throttled to explain the throttled time.
 // Usage gives no bound, because a program that uses its limit evenly is never throttled. With more
 // than two CPUs the result is 0: one CPU can release quota to another, so time is also lost in
 // periods not counted as throttled.
-func (a Account) Least(c Count) int64 {
+func (a Cgroup) MinThrottled(c CPUStats) int64 {
 	if a.CPUs > 2 {
 		return 0
 	}
-	most := time.Duration(a.CPUs)*Period - max(a.Exhausted(), 0)
-	if most <= 0 {
+	maximum := time.Duration(a.CPUs)*Period - max(a.MinThrottledUsage(), 0)
+	if maximum <= 0 {
 		return 0
 	}
-	return int64(max(c.Lost-a.edge(), 0) / most)
+	return int64(max(c.Lost-a.carryOver(), 0) / maximum)
 }
 
 // MaxUsage returns the most CPU time that the limit allows within span.
-func (a Account) MostUse(span time.Duration) time.Duration {
-	if most := time.Duration(a.CPUs) * span; most < a.Limit.Quota()*time.Duration(MostPeriods(span)) {
-		return most
+func (a Cgroup) MaxUsage(span time.Duration) time.Duration {
+	if maximum := time.Duration(a.CPUs) * span; maximum < a.Limit.Quota()*time.Duration(MaxPeriods(span)) {
+		return maximum
 	}
-	return a.Limit.Quota()*time.Duration(MostPeriods(span)) + a.edge() - a.Limit.Quota()
+	return a.Limit.Quota()*time.Duration(MaxPeriods(span)) + a.carryOver() - a.Limit.Quota()
 }

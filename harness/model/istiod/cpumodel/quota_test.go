@@ -31,7 +31,7 @@ func TestALimitReadsAsKubernetesWritesIt(t *testing.T) {
 	}
 }
 
-func TestWhatIsMadeOfALimit(t *testing.T) {
+func TestValuesDerivedFromLimit(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		limit                 cpumodel.Limit
@@ -53,7 +53,7 @@ func TestWhatIsMadeOfALimit(t *testing.T) {
 	}
 }
 
-func TestABurstTakesWhatTheLimitLeaves(t *testing.T) {
+func TestBurstDurationUnderLimit(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		limit cpumodel.Limit
@@ -79,9 +79,9 @@ func TestABurstTakesWhatTheLimitLeaves(t *testing.T) {
 // two CPUs.
 func TestUseAndThrottlingOfTheIncidentFit(t *testing.T) {
 	t.Parallel()
-	minute := cpumodel.Count{Span: time.Minute, Use: 10440 * ms, Periods: 600, Throttled: 185}
+	minute := cpumodel.CPUStats{Span: time.Minute, Use: 10440 * ms, Periods: 600, Throttled: 185}
 	for cpus, want := range map[int]int64{1: 175, 2: 191, 4: 234, 13: 600} {
-		if got := (cpumodel.Account{Limit: 600, CPUs: cpus}).Most(minute); got != want {
+		if got := (cpumodel.Cgroup{Limit: 600, CPUs: cpus}).MaxThrottled(minute); got != want {
 			t.Errorf("on %d CPUs %d of 600 periods can have been throttled, want %d", cpus, got, want)
 		}
 	}

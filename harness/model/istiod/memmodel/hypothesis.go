@@ -8,7 +8,7 @@ type Hypothesis struct{ Base, PerPair float64 }
 
 // ReportedHypothesis returns the formula that an operator of a large mesh fitted to the daily
 // working set of istiod's pods: "240 MB + 400 B x connections per pod x endpoints in the cluster".
-func Reported() Hypothesis { return Hypothesis{Base: 240e6, PerPair: 400} }
+func ReportedHypothesis() Hypothesis { return Hypothesis{Base: 240e6, PerPair: 400} }
 
 // At returns the bytes that the hypothesis predicts for a load.
 func (h Hypothesis) At(l Load) float64 {
@@ -19,29 +19,29 @@ func (h Hypothesis) At(l Load) float64 {
 type Verdict struct {
 	Accepted bool
 	// Mismatches describes the terms whose confidence interval excludes the hypothesis.
-	Against []string
+	Mismatches []string
 }
 
 // Evaluate fits a regression with exponent 1 and compares the hypothesis with its confidence
 // intervals at the given level. Terms that the hypothesis omits count as 0.
-func (h Hypothesis) Against(all []Observation, level float64) (Verdict, error) {
+func (h Hypothesis) Evaluate(all []Observation, level float64) (Verdict, error) {
 	l, err := FitProportional(all)
 	if err != nil {
 		return Verdict{}, err
 	}
-	says := [terms]float64{Base: h.Base, PerPair: h.PerPair}
+	claimed := [terms]float64{Base: h.Base, PerPair: h.PerPair}
 	v := Verdict{Accepted: true}
 	for i, name := range [terms]string{"istiod alone", "per endpoint", "per connection", "per connection and endpoint"} {
-		if in := l.Term(i, level); !in.Contains(says[i]) {
+		if in := l.Term(i, level); !in.Contains(claimed[i]) {
 			v.Accepted = false
-			v.Against = append(v.Against, fmt.Sprintf("%s: %s, measured %s (%s to %s)", name, Bytes(says[i]), Bytes(in.Value), Bytes(in.Low), Bytes(in.High)))
+			v.Mismatches = append(v.Mismatches, fmt.Sprintf("%s: %s, measured %s (%s to %s)", name, FormatBytes(claimed[i]), FormatBytes(in.Value), FormatBytes(in.Low), FormatBytes(in.High)))
 		}
 	}
 	return v, nil
 }
 
 // FormatBytes formats a size with three significant digits, such as "83.1 B" or "240 MB".
-func Bytes(b float64) string {
+func FormatBytes(b float64) string {
 	size, unit := b, "B"
 	for _, next := range []string{"kB", "MB", "GB"} {
 		if size < 999.5 && size > -999.5 {

@@ -92,13 +92,13 @@ func ObservationsOf(q Quantity, all []Measurement) []Observation {
 }
 
 // FitQuantity fits the regression for one quantity.
-func FitOf(q Quantity, all []Measurement) (Law, error) {
+func FitQuantity(q Quantity, all []Measurement) (Regression, error) {
 	if !slices.Contains(Quantities(), q) {
-		return Law{}, fmt.Errorf("%w %q", ErrUnknownQuantity, q)
+		return Regression{}, fmt.Errorf("%w %q", ErrUnknownQuantity, q)
 	}
 	l, err := Fit(ObservationsOf(q, all))
 	if err != nil {
-		return Law{}, fmt.Errorf("%s: %w", q, err)
+		return Regression{}, fmt.Errorf("%s: %w", q, err)
 	}
 	return l, nil
 }

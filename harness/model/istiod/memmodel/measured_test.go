@@ -25,14 +25,14 @@ func measurements(peak law) []memmodel.Measurement {
 	return out
 }
 
-func TestEachQuantityHasALawOfItsOwn(t *testing.T) {
+func TestEachQuantityHasItsOwnFit(t *testing.T) {
 	t.Parallel()
 	all := measurements(typical)
 	for i := range all {
 		all[i].Ramp = law{116e6, 2000, 88e3, 83}.at(all[i].Load)
 	}
 	for q, want := range map[memmodel.Quantity]float64{memmodel.Live: 20, memmodel.Ramp: 83, memmodel.Push: 400, memmodel.Burst: 400} {
-		l, err := memmodel.FitOf(q, all)
+		l, err := memmodel.FitQuantity(q, all)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -40,10 +40,10 @@ func TestEachQuantityHasALawOfItsOwn(t *testing.T) {
 			t.Errorf("%s: %g B a pair, want %g", q, got, want)
 		}
 	}
-	if _, err := memmodel.FitOf("latency", all); !errors.Is(err, memmodel.ErrUnknownQuantity) {
+	if _, err := memmodel.FitQuantity("latency", all); !errors.Is(err, memmodel.ErrUnknownQuantity) {
 		t.Errorf("error %v", err)
 	}
-	if _, err := memmodel.FitOf(memmodel.Burst, nil); !errors.Is(err, memmodel.ErrTooFew) {
+	if _, err := memmodel.FitQuantity(memmodel.Burst, nil); !errors.Is(err, memmodel.ErrTooFewMeasurements) {
 		t.Errorf("error %v", err)
 	}
 }

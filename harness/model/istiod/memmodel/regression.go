@@ -54,7 +54,7 @@ type Observation struct {
 }
 
 // Regression is a memory formula fitted to measurements. Its errors are relative to the value.
-type Law struct {
+type Regression struct {
 	// Exponent of the visible endpoints in the last term.
 	Exponent float64
 	// Coefficients of the terms, in bytes.
@@ -62,25 +62,25 @@ type Law struct {
 	// Scatter is the relative standard deviation of the measurements around the fit.
 	Scatter float64
 	// DegreesOfFreedom is the number of measurements minus the number of fitted parameters.
-	Freedom int
+	DegreesOfFreedom int
 	// spread is the inverse of the normal equations' matrix: times the square of
 	// Scatter, the covariance of the coefficients.
 	spread [terms][terms]float64
 }
 
 // ErrTooFewMeasurements is returned if the measurements do not determine all coefficients.
-var ErrTooFew = errors.New("the measurements do not tell the terms of the law apart")
+var ErrTooFewMeasurements = errors.New("the measurements do not tell the terms of the law apart")
 
 // Fit returns the regression whose exponent gives the smallest scatter. Choosing the exponent costs
 // one degree of freedom.
-func Fit(all []Observation) (Law, error) {
-	var best Law
+func Fit(all []Observation) (Regression, error) {
+	var best Regression
 	for _, exponent := range Exponents() {
 		l, err := fit(all, exponent, len(all)-terms-1)
 		if err != nil {
-			return Law{}, err
+			return Regression{}, err
 		}
-		if best.Freedom == 0 || l.Scatter < best.Scatter {
+		if best.DegreesOfFreedom == 0 || l.Scatter < best.Scatter {
 			best = l
 		}
 	}
@@ -88,19 +88,21 @@ func Fit(all []Observation) (Law, error) {
 }
 
 // FitProportional fits a regression that is linear in the visible endpoints.
-func FitProportional(all []Observation) (Law, error) { return fit(all, Proportional, len(all)-terms) }
+func FitProportional(all []Observation) (Regression, error) {
+	return fit(all, Proportional, len(all)-terms)
+}
 
 // fit finds the coefficients by least squares of relative errors: each equation is divided by
 // its measured value (Draper and Smith, Applied Regression Analysis, 3rd edition, 9.2).
-func fit(all []Observation, exponent float64, freedom int) (Law, error) {
+func fit(all []Observation, exponent float64, freedom int) (Regression, error) {
 	if freedom < 1 {
-		return Law{}, fmt.Errorf("%d measurements for %d terms: %w", len(all), terms, ErrTooFew)
+		return Regression{}, fmt.Errorf("%d measurements for %d terms: %w", len(all), terms, ErrTooFewMeasurements)
 	}
 	var normal [terms][terms]float64
 	var right [terms]float64
 	for _, o := range all {
 		if !(o.Bytes > 0) || math.IsInf(o.Bytes, 0) {
-			return Law{}, fmt.Errorf("a measurement of %g bytes, expected more than 0", o.Bytes)
+			return Regression{}, fmt.Errorf("a measurement of %g bytes, expected more than 0", o.Bytes)
 		}
 		row := o.row(exponent)
 		for i := range terms {
@@ -110,10 +112,10 @@ func fit(all []Observation, exponent float64, freedom int) (Law, error) {
 			}
 		}
 	}
-	l := Law{Exponent: exponent, Freedom: freedom}
+	l := Regression{Exponent: exponent, DegreesOfFreedom: freedom}
 	var ok bool
 	if l.spread, ok = inverse(normal); !ok {
-		return Law{}, ErrTooFew
+		return Regression{}, ErrTooFewMeasurements
 	}
 	for i := range terms {
 		for j := range terms {
@@ -135,14 +137,14 @@ type Interval struct{ Value, Low, High float64 }
 func (i Interval) Contains(v float64) bool { return i.Low <= v && v <= i.High }
 
 // Term is a coefficient in bytes, with its confidence interval at a level such as 0.95.
-func (l Law) Term(term int, level float64) Interval {
-	off := stats.Student(level, l.Freedom) * l.Scatter * math.Sqrt(l.spread[term][term])
+func (l Regression) Term(term int, level float64) Interval {
+	off := stats.StudentQuantile(level, l.DegreesOfFreedom) * l.Scatter * math.Sqrt(l.spread[term][term])
 	v := l.Coefficients[term]
 	return Interval{v, v - off, v + off}
 }
 
 // At returns the fitted bytes for a load.
-func (l Law) At(load Load) float64 {
+func (l Regression) At(load Load) float64 {
 	row, sum := load.row(l.Exponent), 0.0
 	for i, c := range l.Coefficients {
 		sum += c * row[i]
@@ -152,7 +154,7 @@ func (l Law) At(load Load) float64 {
 
 // Predict returns the prediction interval, in bytes, for one more measurement at a level such as
 // 0.95. It combines the fit's uncertainty with the measurement scatter. Low is never negative.
-func (l Law) Predict(load Load, level float64) Interval {
+func (l Regression) Predict(load Load, level float64) Interval {
 	row, v := load.row(l.Exponent), l.At(load)
 	variance := v * v
 	for i := range terms {
@@ -160,7 +162,7 @@ func (l Law) Predict(load Load, level float64) Interval {
 			variance += row[i] * l.spread[i][j] * row[j]
 		}
 	}
-	off := stats.Student(level, l.Freedom) * l.Scatter * math.Sqrt(variance)
+	off := stats.StudentQuantile(level, l.DegreesOfFreedom) * l.Scatter * math.Sqrt(variance)
 	return Interval{v, max(0, v-off), v + off}
 }
 

@@ -46,7 +46,7 @@ func observe(l law, scatter float64, random *rand.Rand) []memmodel.Observation {
 	return out
 }
 
-func TestALawIsFoundInItsOwnValues(t *testing.T) {
+func TestFitRecoversCoefficients(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		want := law{
@@ -62,13 +62,13 @@ func TestALawIsFoundInItsOwnValues(t *testing.T) {
 				rt.Errorf("%s: %g, want %g", memmodel.TermNames()[i], got.Coefficients[i], want[i])
 			}
 		}
-		if got.Scatter > 1e-6 || got.Exponent != memmodel.Proportional || got.Freedom != len(grid())-5 {
-			rt.Errorf("scatter %g with %d degrees of freedom", got.Scatter, got.Freedom)
+		if got.Scatter > 1e-6 || got.Exponent != memmodel.Proportional || got.DegreesOfFreedom != len(grid())-5 {
+			rt.Errorf("scatter %g with %d degrees of freedom", got.Scatter, got.DegreesOfFreedom)
 		}
 	})
 }
 
-func TestTheExponentIsTheOneOfTheLeastScatter(t *testing.T) {
+func TestFitChoosesExponentWithLowestScatter(t *testing.T) {
 	t.Parallel()
 	for _, want := range memmodel.Exponents() {
 		var all []memmodel.Observation
@@ -84,7 +84,7 @@ func TestTheExponentIsTheOneOfTheLeastScatter(t *testing.T) {
 
 // If the measurements scatter as the model assumes, the intervals cover the coefficients and
 // further measurements as often as the level specifies.
-func TestIntervalsHoldWhatTheyPromise(t *testing.T) {
+func TestIntervalsHaveNominalCoverage(t *testing.T) {
 	t.Parallel()
 	const runs, level, scatter = 2000, 0.9, 0.05
 	random := rand.New(rand.NewPCG(1, 1))
@@ -114,7 +114,7 @@ func TestIntervalsHoldWhatTheyPromise(t *testing.T) {
 	}
 }
 
-func TestWhatDoesNotDecideIsNoLaw(t *testing.T) {
+func TestFitRejectsInsufficientData(t *testing.T) {
 	t.Parallel()
 	all := observe(typical, 0, nil)
 	same := make([]memmodel.Observation, 10)
@@ -133,7 +133,7 @@ func TestWhatDoesNotDecideIsNoLaw(t *testing.T) {
 		{"no bytes", append(all[:12:12], memmodel.Observation{}), false},
 		{"not a number", append(all[:12:12], memmodel.Observation{Bytes: math.NaN()}), false},
 	} {
-		if _, err := memmodel.Fit(c.of); err == nil || errors.Is(err, memmodel.ErrTooFew) != c.few {
+		if _, err := memmodel.Fit(c.of); err == nil || errors.Is(err, memmodel.ErrTooFewMeasurements) != c.few {
 			t.Errorf("%s: error %v", c.name, err)
 		}
 	}
@@ -150,9 +150,9 @@ func TestPredictionsAreNeverNegative(t *testing.T) {
 	}
 }
 
-func TestAHypothesisIsAcceptedWhereItIsTheLaw(t *testing.T) {
+func TestCorrectHypothesisIsAccepted(t *testing.T) {
 	t.Parallel()
-	h := memmodel.Reported()
+	h := memmodel.ReportedHypothesis()
 	for _, c := range []struct {
 		name    string
 		of      law
@@ -164,11 +164,11 @@ func TestAHypothesisIsAcceptedWhereItIsTheLaw(t *testing.T) {
 		{"connections that cost by themselves", law{h.Base, 0, 5e6, h.PerPair}, 1},
 		{"nothing of it", law{h.Base / 2, 1e5, 5e6, h.PerPair / 2}, 4},
 	} {
-		v, err := h.Against(observe(c.of, 0.01, rand.New(rand.NewPCG(3, 3))), 0.999)
+		v, err := h.Evaluate(observe(c.of, 0.01, rand.New(rand.NewPCG(3, 3))), 0.999)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v.Accepted != (c.against == 0) || len(v.Against) != c.against {
+		if v.Accepted != (c.against == 0) || len(v.Mismatches) != c.against {
 			t.Errorf("%s: %+v", c.name, v)
 		}
 	}
@@ -179,19 +179,19 @@ func TestBytesAreWrittenWithThreeDigits(t *testing.T) {
 	for bytes, want := range map[float64]string{
 		0: "0 B", 8.04: "8.04 B", 83.12: "83.1 B", 512: "512 B", 999.6: "1 kB", 1999: "2 kB", 99.96e3: "100 kB", 240e6: "240 MB", 1.52e9: "1.52 GB", 4e12: "4000 GB", -1500: "-1.5 kB",
 	} {
-		if got := memmodel.Bytes(bytes); got != want {
+		if got := memmodel.FormatBytes(bytes); got != want {
 			t.Errorf("%g: %q, want %q", bytes, got, want)
 		}
 	}
 }
 
-func ExampleLaw_Predict() {
+func ExampleRegression_Predict() {
 	l, _ := memmodel.FitProportional([]memmodel.Observation{
 		{Load: memmodel.Load{}, Bytes: 100e6}, {Load: memmodel.Load{Endpoints: 1000, Visible: 1000}, Bytes: 102e6},
 		{Load: memmodel.Load{Connections: 100}, Bytes: 110e6}, {Load: memmodel.Load{Connections: 100, Endpoints: 1000, Visible: 1000}, Bytes: 152e6},
 		{Load: memmodel.Load{Connections: 100, Endpoints: 1000, Visible: 100}, Bytes: 116e6},
 	})
 	in := l.Predict(memmodel.Load{Connections: 200, Endpoints: 1000, Visible: 1000}, 0.95)
-	fmt.Println(memmodel.Bytes(in.Value))
+	fmt.Println(memmodel.FormatBytes(in.Value))
 	// Output: 202 MB
 }

@@ -230,7 +230,7 @@ func field(r rollouts.Row, key string) string {
 	case "branch":
 		return r.Branch
 	case "held":
-		return orNone(r.Held)
+		return orNone(r.BlockedBy)
 	case "canaryService":
 		return orNone(r.CanaryService)
 	case "stableService":

@@ -43,10 +43,10 @@ func compileCount(words []string) (runFunc, error) {
 
 func counts(s *state, weight int, wants map[string]int) error {
 	spec := s.c.Spec
-	spec.Steps = []rollouts.Step{rollouts.SetWeight(weight)}
+	spec.Steps = []rollouts.CanaryStep{rollouts.SetWeight(weight)}
 	v := rollouts.View{Spec: spec, Status: rollouts.Status{Stable: "v1", Current: "v2"}}
 	canary, stable := s.rules.Counts(v, nil)
-	got := map[string]int{"canary": canary, "stable": stable, "needs": s.rules.StableNeeds(spec, weight)}
+	got := map[string]int{"canary": canary, "stable": stable, "needs": s.rules.RequiredStablePods(spec, weight)}
 	for name, want := range wants {
 		if got[name] != want {
 			return fmt.Errorf("weight %d: %s is %d, want %d", weight, name, got[name], want)
@@ -76,7 +76,7 @@ func compileBasic(words []string) (runFunc, error) {
 	want, err := maxNumber.ParseAll(words[7:])
 	return func(s *state) error {
 		spec := s.c.Spec
-		spec.Steps = []rollouts.Step{rollouts.SetWeight(weight)}
+		spec.Steps = []rollouts.CanaryStep{rollouts.SetWeight(weight)}
 		v := rollouts.View{Spec: spec, Status: rollouts.Status{Stable: "v1", Current: "v2"}, New: &canary, Stable: &stable}
 		gotCanary, gotStable := s.rules.BasicCounts(v)
 		return same("canary and stable", nil, []int{gotCanary, gotStable}, want)

@@ -46,7 +46,7 @@ func compileMove(words []string) (run runFunc, known bool, err error) {
 		if len(words) > 1 {
 			return nil, true, fmt.Errorf("%s takes no arguments", words[0])
 		}
-		return move(func(s *state) error { s.machine.Make(rollouts.Do(command)); return nil }), true, nil
+		return move(func(s *state) error { s.machine.Apply(rollouts.Do(command)); return nil }), true, nil
 	}
 	if len(words) != 2 {
 		return nil, true, fmt.Errorf("%s VERSION", words[0])
@@ -54,20 +54,20 @@ func compileMove(words []string) (run runFunc, known bool, err error) {
 	return run, true, nil
 }
 
-var commands = map[string]rollouts.Act{
+var commands = map[string]rollouts.MoveKind{
 	"abort": rollouts.ActAbort, "retry": rollouts.ActRetry, "promote": rollouts.ActPromote, "promote-full": rollouts.ActPromoteFull,
 	"skip-step": rollouts.ActSkipStep, "skip-all": rollouts.ActSkipAll, "analysis-passed": rollouts.ActPass,
 }
 
 // bringUp deploys a version and drives the update until it is promoted.
 func bringUp(m *rollouts.Machine, version string) error {
-	p := rollouts.Player{Machine: m}
-	p.Make(rollouts.Deploy(version))
-	p.Walk(version, true, nil)
+	p := rollouts.Simulator{Machine: m}
+	p.Apply(rollouts.Deploy(version))
+	p.AdvanceSteps(version, true, nil)
 	if m.Status().Stable != version {
 		return fmt.Errorf("%s was never promoted", version)
 	}
-	m.Elapse(rollouts.Apart)
+	m.Elapse(rollouts.CreationGapSeconds)
 	return nil
 }
 

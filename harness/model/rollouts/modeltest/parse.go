@@ -192,11 +192,11 @@ func parseThreshold(value string) (*rollouts.Threshold, error) {
 	return &t, err
 }
 
-func parseSteps(value string) ([]rollouts.Step, error) {
+func parseSteps(value string) ([]rollouts.CanaryStep, error) {
 	if value == "none" {
 		return nil, nil
 	}
-	var steps []rollouts.Step
+	var steps []rollouts.CanaryStep
 	for _, word := range strings.Split(value, ",") {
 		step, err := parseStep(word)
 		if err != nil {
@@ -210,7 +210,7 @@ func parseSteps(value string) ([]rollouts.Step, error) {
 	return steps, nil
 }
 
-func parseStep(word string) (rollouts.Step, error) {
+func parseStep(word string) (rollouts.CanaryStep, error) {
 	key, value, _ := strings.Cut(word, "=")
 	bad := fmt.Errorf("unknown step %q (known: 5, pause, pause=1s, pause=forever, scale=3, scale=30%%, scale=match, analysis, header, header=off)", word)
 	switch {
@@ -223,9 +223,9 @@ func parseStep(word string) (rollouts.Step, error) {
 	case word == "analysis":
 		return rollouts.AnalysisStep(), nil
 	case word == "header":
-		return rollouts.Step{Header: rollouts.HeaderSet}, nil
+		return rollouts.CanaryStep{Header: rollouts.HeaderSet}, nil
 	case word == "header=off":
-		return rollouts.Step{Header: rollouts.HeaderRemoved}, nil
+		return rollouts.CanaryStep{Header: rollouts.HeaderRemoved}, nil
 	case key == "pause":
 		n, err := maxNumber.Parse(strings.TrimSuffix(value, "s"))
 		return rollouts.PauseFor(n), err
@@ -238,7 +238,7 @@ func parseStep(word string) (rollouts.Step, error) {
 	}
 	n, err := maxNumber.Parse(word)
 	if err != nil || n > 100 {
-		return rollouts.Step{}, bad
+		return rollouts.CanaryStep{}, bad
 	}
 	return rollouts.SetWeight(n), nil
 }

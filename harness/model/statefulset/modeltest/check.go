@@ -22,9 +22,9 @@ type state struct {
 
 // newState brings a script's set up at v1, all ready.
 func newState(c Case, rules statefulset.Rules) *state {
-	s := &state{c: c, rules: rules, set: statefulset.Set{Spec: c.Spec, Template: statefulset.Old}}
+	s := &state{c: c, rules: rules, set: statefulset.Set{Spec: c.Spec, Template: statefulset.OldRevision}}
 	if c.Kind == "script" {
-		s.world = statefulset.NewWorld(rules, c.Spec, statefulset.Old)
+		s.world = statefulset.NewWorld(rules, c.Spec, statefulset.OldRevision)
 		s.settle()
 	}
 	s.changed()
@@ -33,7 +33,7 @@ func newState(c Case, rules statefulset.Rules) *state {
 
 func (s *state) settle() {
 	s.world.Settle(func(ordinal int, revision string) bool {
-		return revision == statefulset.New && slices.Contains(s.c.Stuck, ordinal)
+		return revision == statefulset.NewRevision && slices.Contains(s.c.Stuck, ordinal)
 	})
 	s.trace = s.world.Trace()
 }
@@ -50,7 +50,7 @@ func compile(kind string, words []string) (runFunc, error) {
 	rest := words[1:]
 	switch kind {
 	case "pass":
-		return compilePass(words[0], rest)
+		return compileReconcile(words[0], rest)
 	case "history":
 		return compileHistory(words[0], rest)
 	case "envelope":
@@ -76,7 +76,7 @@ func compileTrace(word string, rest []string) (runFunc, error) {
 		return func(s *state) error { return same(word, s.trace.Creations(), want) }, err
 	case "least-ready":
 		want, err := numbers(rest)
-		return func(s *state) error { return same(word, []int{s.trace.LeastReady()}, want) }, err
+		return func(s *state) error { return same(word, []int{s.trace.MinReady()}, want) }, err
 	case "revisions":
 		ordinal, err := numbers(rest[:min(1, len(rest))])
 		return func(s *state) error {
@@ -87,7 +87,7 @@ func compileTrace(word string, rest []string) (runFunc, error) {
 	case "current":
 		return func(s *state) error { return same(word, s.trace.Current, text) }, nil
 	case "waits":
-		return func(s *state) error { return same(word, orNone(s.trace.Waits), text) }, nil
+		return func(s *state) error { return same(word, orNone(s.trace.WaitingFor), text) }, nil
 	}
 	return nil, fmt.Errorf("unknown line %q (known: deletions, creations, least-ready, revisions, pods, current, waits)", word)
 }
@@ -124,13 +124,13 @@ func pods(start int, all map[int]statefulset.Pod) []string {
 // compileMove parses a move; known is false if the line is a check.
 func compileMove(word string, rest []string) (run runFunc, known bool, err error) {
 	if word == "template" && len(rest) == 1 {
-		return move(statefulset.ToTemplate(rest[0])), true, nil
+		return move(statefulset.SetTemplate(rest[0])), true, nil
 	}
 	if word == "release" && len(rest) == 1 {
-		return move(statefulset.ToRelease(rest[0])), true, nil
+		return move(statefulset.SetControllerVersion(rest[0])), true, nil
 	}
-	making, ok := map[string]func(int) statefulset.Move{
-		"partition": statefulset.ToPartition, "replicas": statefulset.ToReplicas,
+	making, ok := map[string]func(int) statefulset.SetMove{
+		"partition": statefulset.SetPartition, "replicas": statefulset.SetReplicas,
 		"delete": statefulset.DeletePod, "fail": statefulset.FailPod, "unready": statefulset.UnreadyPod,
 	}[word]
 	if !ok {
@@ -143,7 +143,7 @@ func compileMove(word string, rest []string) (run runFunc, known bool, err error
 	return move(making(n[0])), true, nil
 }
 
-func move(m statefulset.Move) runFunc {
+func move(m statefulset.SetMove) runFunc {
 	return func(s *state) error {
 		s.world.ResetTrace()
 		err := m.Do(s.world)
@@ -154,16 +154,16 @@ func move(m statefulset.Move) runFunc {
 
 // compileReconcile parses the expected result of one reconcile: "does delete 4, create 3 at v2",
 // "does nothing" or "waits ordinal 2 to be available".
-func compilePass(word string, rest []string) (runFunc, error) {
+func compileReconcile(word string, rest []string) (runFunc, error) {
 	if word != "does" && word != "waits" || len(rest) == 0 {
 		return nil, fmt.Errorf("expected: does ACTIONS, or waits TEXT")
 	}
 	want := strings.Join(rest, " ")
 	return func(s *state) error {
 		set := s.set
-		set.Template, set.Current = statefulset.New, statefulset.Old
+		set.Template, set.Current = statefulset.NewRevision, statefulset.OldRevision
 		pass := s.rules.Reconcile(statefulset.View{Set: set, Pods: s.c.Pods})
-		got := orNone(pass.Waits)
+		got := orNone(pass.WaitingFor)
 		if word == "does" {
 			var actions []string
 			for _, a := range pass.Actions {
@@ -185,7 +185,7 @@ func compileEnvelope(word string, rest []string) (runFunc, error) {
 	want, err := numbers(rest)
 	switch word {
 	case "least-ready":
-		return func(s *state) error { return same(word, []int{s.rules.Envelope(s.c.Spec).LeastReady}, want) }, err
+		return func(s *state) error { return same(word, []int{s.rules.Envelope(s.c.Spec).MinReady}, want) }, err
 	case "deletions":
 		return func(s *state) error { return same(word, s.rules.Envelope(s.c.Spec).Deletions, want) }, err
 	}

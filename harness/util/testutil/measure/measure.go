@@ -11,17 +11,17 @@ import (
 )
 
 // Samples holds repeated measurements of one quantity.
-type Numbers []float64
+type Samples []float64
 
 // Time runs f and appends its duration in seconds.
-func (n *Numbers) Time(f func()) {
+func (n *Samples) Time(f func()) {
 	begin := time.Now()
 	f()
 	*n = append(*n, time.Since(begin).Seconds())
 }
 
 // Scaled returns the samples multiplied by factor, to convert units.
-func (n Numbers) Times(factor float64) Numbers {
+func (n Samples) Scaled(factor float64) Samples {
 	out := slices.Clone(n)
 	for i := range out {
 		out[i] *= factor
@@ -30,7 +30,7 @@ func (n Numbers) Times(factor float64) Numbers {
 }
 
 // Median returns the median, or 0 if there are no samples.
-func (n Numbers) Median() float64 {
+func (n Samples) Median() float64 {
 	if len(n) == 0 {
 		return 0
 	}
@@ -43,7 +43,7 @@ func (n Numbers) Median() float64 {
 }
 
 // Report reports the median as the named benchmark metric and logs the range.
-func (n Numbers) Report(b *testing.B, name string) {
+func (n Samples) Report(b *testing.B, name string) {
 	b.Helper()
 	b.ReportMetric(n.Median(), name)
 	if len(n) > 1 {
@@ -56,20 +56,20 @@ func HideTime(b *testing.B) { b.ReportMetric(0, "ns/op") }
 
 // WatchHeap samples the heap size, including garbage. The returned function stops sampling and
 // returns the peak growth in MB. Garbage that exists at the start is not counted.
-func Heap() (grown func() float64) {
+func WatchHeap() (grown func() float64) {
 	runtime.GC()
 	base := heapBytes()
 	stop, result := make(chan struct{}), make(chan uint64)
 	go func() {
-		most := base
+		peak := base
 		tick := time.NewTicker(5 * time.Millisecond)
 		defer tick.Stop()
 		for {
-			most = max(most, heapBytes())
+			peak = max(peak, heapBytes())
 			select {
 			case <-tick.C:
 			case <-stop:
-				result <- most
+				result <- peak
 				return
 			}
 		}
@@ -85,7 +85,7 @@ func heapBytes() uint64 {
 
 // CPUTime returns the CPU time that this process has used. On a busy machine it is more reliable
 // than wall time.
-func CPU() time.Duration {
+func CPUTime() time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
 		return 0

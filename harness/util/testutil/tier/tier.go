@@ -21,39 +21,39 @@ const (
 var names = []string{Quick: "quick", Long: "long", Wide: "wide"}
 
 // Enabled reports whether this test run includes the tier.
-func (r Tier) Wanted() bool {
+func (r Tier) Enabled() bool {
 	return r == Quick || int(r) <= slices.Index(names, os.Getenv("RECKON_TEST_TIER"))
 }
 
 // SkipUnlessEnabled skips the test unless the tier is enabled.
-func (r Tier) Need(t testing.TB) {
+func (r Tier) SkipUnlessEnabled(t testing.TB) {
 	t.Helper()
-	if !r.Wanted() {
+	if !r.Enabled() {
 		t.Skipf("`make test TIER=%s` runs it", names[r])
 	}
 }
 
 // BinariesDir returns the directory of the etcd, Kubernetes and kwok binaries. It skips the test if
 // that is not configured.
-func Binaries(t testing.TB) string {
+func BinariesDir(t testing.TB) string {
 	t.Helper()
-	return given(t, "RECKON_TEST_BINARIES", "test")
+	return envOrSkip(t, "RECKON_TEST_BINARIES", "test")
 }
 
 // ReckonPath returns the path of the reckon binary. It skips the test if that is not configured.
-func Reckon(t testing.TB) string {
+func ReckonPath(t testing.TB) string {
 	t.Helper()
-	return given(t, "RECKON", "test")
+	return envOrSkip(t, "RECKON", "test")
 }
 
 // ReckonPathForKind is like ReckonPath, but skips the test unless tests on kind clusters are
 // enabled.
-func Kind(t testing.TB) string {
+func ReckonPathForKind(t testing.TB) string {
 	t.Helper()
-	return given(t, "RECKON_TEST_KIND", "test-kind")
+	return envOrSkip(t, "RECKON_TEST_KIND", "test-kind")
 }
 
-func given(t testing.TB, variable, target string) string {
+func envOrSkip(t testing.TB, variable, target string) string {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("brings clusters up; not with -short")

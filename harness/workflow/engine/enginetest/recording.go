@@ -19,16 +19,16 @@ import (
 )
 
 // Recording is an in-memory recording that a test can modify.
-type Tape struct {
+type Recording struct {
 	Header recording.Header
-	Facts  []recording.Fact
+	Facts  []recording.Record
 
 	t   testing.TB
 	end int64
 }
 
 // Load reads the recording of a run directory.
-func Load(t testing.TB, dir string) *Tape {
+func Load(t testing.TB, dir string) *Recording {
 	t.Helper()
 	f, err := os.Open(engine.RunDir(dir).File(engine.RecordingFile))
 	if err != nil {
@@ -40,12 +40,12 @@ func Load(t testing.TB, dir string) *Tape {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	tape := &Tape{Header: r.Header, t: t}
+	rec := &Recording{Header: r.Header, t: t}
 	for {
 		fact, err := r.Next()
 		if errors.Is(err, io.EOF) {
-			tape.end = r.Trailer().EndNS
-			return tape
+			rec.end = r.Trailer().EndNS
+			return rec
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -53,19 +53,19 @@ func Load(t testing.TB, dir string) *Tape {
 		if fact.Object != nil {
 			fact.Object.Body = slices.Clone(fact.Object.Body)
 		}
-		tape.Facts = append(tape.Facts, fact)
+		rec.Facts = append(rec.Facts, fact)
 	}
 }
 
 // AssertTamperingBreaks runs a subtest that applies alter to a recording and expects claim to
 // break.
-func AlterBreaks(t *testing.T, name, dir string, alter func(*Tape), claim string) {
+func AssertTamperingBreaks(t *testing.T, name, dir string, alter func(*Recording), claim string) {
 	t.Helper()
 	t.Run(name, func(t *testing.T) {
 		t.Parallel()
-		tape := Load(t, dir)
-		alter(tape)
-		tape.Breaks(claim)
+		rec := Load(t, dir)
+		alter(rec)
+		rec.AssertBreaks(claim)
 	})
 }
 
@@ -73,7 +73,7 @@ func AlterBreaks(t *testing.T, name, dir string, alter func(*Tape), claim string
 // on five releases, so the sample covers every release. The Makefile sets RECKON_TEST_SAMPLE to the
 // number of commits, so that consecutive commits judge different quarters.
 func Sample(recordings []string) []string {
-	if tier.Wide.Wanted() {
+	if tier.Wide.Enabled() {
 		return recordings
 	}
 	var out []string
@@ -85,7 +85,7 @@ func Sample(recordings []string) []string {
 }
 
 // AssertPass fails the test unless every unmodified recording passes.
-func Pass(t *testing.T, dirs ...string) {
+func AssertPass(t *testing.T, dirs ...string) {
 	t.Helper()
 	for _, dir := range dirs {
 		if v := Load(t, dir).Verdict(); v.Outcome != judge.Pass {
@@ -96,48 +96,48 @@ func Pass(t *testing.T, dirs ...string) {
 
 // Find returns the index of the nth (from 0) matching record of the resource. It fails the test if
 // there is none.
-func (tp *Tape) Find(resource string, nth int, match func(o *recording.Object, v *series.View) bool) int {
-	tp.t.Helper()
-	for i := range tp.Facts {
-		o := tp.Facts[i].Object
+func (rc *Recording) Find(resource string, nth int, match func(o *recording.Object, v *series.View) bool) int {
+	rc.t.Helper()
+	for i := range rc.Facts {
+		o := rc.Facts[i].Object
 		if o == nil || o.Resource != resource {
 			continue
 		}
-		if !tp.Is(i, match) {
+		if !rc.Matches(i, match) {
 			continue
 		}
 		if nth--; nth < 0 {
 			return i
 		}
 	}
-	tp.t.Fatalf("the recording has no such fact about %s", resource)
+	rc.t.Fatalf("the recording has no such fact about %s", resource)
 	return -1
 }
 
 // StepBegin returns the index of the record that starts the named step.
-func (tp *Tape) StepBegin(name string) int {
-	tp.t.Helper()
-	i := slices.IndexFunc(tp.Facts, func(f recording.Fact) bool { return f.Step != nil && f.Step.Name == name && f.Step.Phase == "begin" })
+func (rc *Recording) StepBegin(name string) int {
+	rc.t.Helper()
+	i := slices.IndexFunc(rc.Facts, func(f recording.Record) bool { return f.Step != nil && f.Step.Name == name && f.Step.Phase == "begin" })
 	if i < 0 {
-		tp.t.Fatalf("the recording has no step %q", name)
+		rc.t.Fatalf("the recording has no step %q", name)
 	}
 	return i
 }
 
 // Matches reports whether the object in record i satisfies match.
-func (tp *Tape) Is(i int, match func(o *recording.Object, v *series.View) bool) bool {
-	tp.t.Helper()
+func (rc *Recording) Matches(i int, match func(o *recording.Object, v *series.View) bool) bool {
+	rc.t.Helper()
 	var v series.View
-	if err := json.Unmarshal(tp.Facts[i].Object.Body, &v); err != nil {
-		tp.t.Fatal(err)
+	if err := json.Unmarshal(rc.Facts[i].Object.Body, &v); err != nil {
+		rc.t.Fatal(err)
 	}
-	return match(tp.Facts[i].Object, &v)
+	return match(rc.Facts[i].Object, &v)
 }
 
 // MaxResourceVersion returns the highest resourceVersion in the records up to and including i.
-func (tp *Tape) Version(i int) uint64 {
+func (rc *Recording) MaxResourceVersion(i int) uint64 {
 	newest := uint64(0)
-	for _, f := range tp.Facts[:i+1] {
+	for _, f := range rc.Facts[:i+1] {
 		if f.Object != nil {
 			newest = max(newest, f.Object.RV)
 		}
@@ -146,11 +146,11 @@ func (tp *Tape) Version(i int) uint64 {
 }
 
 // Set changes a field of the object in record i.
-func (tp *Tape) Set(i int, value any, path ...string) {
-	tp.t.Helper()
+func (rc *Recording) Set(i int, value any, path ...string) {
+	rc.t.Helper()
 	var body map[string]any
-	if err := json.Unmarshal(tp.Facts[i].Object.Body, &body); err != nil {
-		tp.t.Fatal(err)
+	if err := json.Unmarshal(rc.Facts[i].Object.Body, &body); err != nil {
+		rc.t.Fatal(err)
 	}
 	at := body
 	for _, key := range path[:len(path)-1] {
@@ -164,76 +164,76 @@ func (tp *Tape) Set(i int, value any, path ...string) {
 	at[path[len(path)-1]] = value
 	raw, err := json.Marshal(body)
 	if err != nil {
-		tp.t.Fatal(err)
+		rc.t.Fatal(err)
 	}
-	tp.Facts[i].Object.Body = raw
+	rc.Facts[i].Object.Body = raw
 }
 
 // Drop removes record i.
-func (tp *Tape) Drop(i int) { tp.Facts = slices.Delete(tp.Facts, i, i+1) }
+func (rc *Recording) Drop(i int) { rc.Facts = slices.Delete(rc.Facts, i, i+1) }
 
 // Insert adds a modified copy of record i after record at, with the next resourceVersion. It
 // returns the new record's index.
-func (tp *Tape) Insert(at, i int, change func(o *recording.Object)) int {
-	fact := tp.Facts[i]
+func (rc *Recording) Insert(at, i int, change func(o *recording.Object)) int {
+	fact := rc.Facts[i]
 	object := *fact.Object
 	object.Body = slices.Clone(object.Body)
 	fact.Object = &object
-	fact.T = tp.Facts[at].T
-	object.RV = tp.Version(at) + 1 // a duplicate version counts as simultaneous
+	fact.T = rc.Facts[at].T
+	object.RV = rc.MaxResourceVersion(at) + 1 // a duplicate version counts as simultaneous
 	change(&object)
-	tp.Facts = slices.Insert(tp.Facts, at+1, fact)
+	rc.Facts = slices.Insert(rc.Facts, at+1, fact)
 	return at + 1
 }
 
 // Save writes the modified recording to dir.
-func (tp *Tape) Save(dir engine.RunDir) {
-	tp.t.Helper()
+func (rc *Recording) Save(dir engine.RunDir) {
+	rc.t.Helper()
 	if err := os.MkdirAll(string(dir), 0o755); err != nil {
-		tp.t.Fatal(err)
+		rc.t.Fatal(err)
 	}
 	f, err := os.Create(dir.File(engine.RecordingFile))
 	if err != nil {
-		tp.t.Fatal(err)
+		rc.t.Fatal(err)
 	}
 	defer f.Close()
-	w, err := recording.NewWriter(f, tp.Header)
+	w, err := recording.NewWriter(f, rc.Header)
 	if err != nil {
-		tp.t.Fatal(err)
+		rc.t.Fatal(err)
 	}
-	for _, fact := range tp.Facts {
+	for _, fact := range rc.Facts {
 		if err := w.Append(fact); err != nil {
-			tp.t.Fatal(err)
+			rc.t.Fatal(err)
 		}
 	}
-	if err := w.Close(tp.end); err != nil {
-		tp.t.Fatal(err)
+	if err := w.Close(rc.end); err != nil {
+		rc.t.Fatal(err)
 	}
 }
 
 // Verdict judges the modified recording.
-func (tp *Tape) Verdict() judge.Verdict {
-	tp.t.Helper()
-	dir := engine.RunDir(tp.t.TempDir())
-	tp.Save(dir)
-	run, err := engine.Judge(dir, engine.Prediction)
+func (rc *Recording) Verdict() judge.Verdict {
+	rc.t.Helper()
+	dir := engine.RunDir(rc.t.TempDir())
+	rc.Save(dir)
+	run, err := engine.Judge(dir, engine.PredictFromHeader)
 	if err != nil {
-		tp.t.Fatal(err)
+		rc.t.Fatal(err)
 	}
 	return run.Verdict
 }
 
 // AssertBreaks fails the test unless the recording breaks the claim.
-func (tp *Tape) Breaks(claim string) {
-	tp.t.Helper()
-	for _, c := range tp.Verdict().Claims {
+func (rc *Recording) AssertBreaks(claim string) {
+	rc.t.Helper()
+	for _, c := range rc.Verdict().Claims {
 		if c.ID != claim {
 			continue
 		}
 		if c.Status != judge.Broken {
-			tp.t.Errorf("claim %s is %s: predicted %s, observed %s", claim, c.Status, c.Predicted, c.Observed)
+			rc.t.Errorf("claim %s is %s: predicted %s, observed %s", claim, c.Status, c.Predicted, c.Observed)
 		}
 		return
 	}
-	tp.t.Errorf("there is no claim %s", claim)
+	rc.t.Errorf("there is no claim %s", claim)
 }

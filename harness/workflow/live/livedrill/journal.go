@@ -30,20 +30,20 @@ type Journal struct {
 	// Version is the release of Argo Rollouts.
 	Version string `json:"version"`
 	// Hash is the original pod template hash.
-	Hash   string  `json:"hash"`
-	Fields []Field `json:"fields"`
+	Hash   string         `json:"hash"`
+	Fields []JournalField `json:"fields"`
 
 	path string
 	lock *filelock.Lock
 }
 
 // JournalField is a changed field of the spec. Its values are in the API server's JSON form.
-type Field struct {
+type JournalField struct {
 	Path []string `json:"path"`
 	// Original is null if the field was not set.
-	Found json.RawMessage `json:"found"`
+	Original json.RawMessage `json:"found"`
 	// Written lists every value that the drill wrote.
-	Wrote []json.RawMessage `json:"wrote"`
+	Written []json.RawMessage `json:"wrote"`
 }
 
 // ErrBusy means that another process is running a drill on the Rollout.
@@ -55,11 +55,11 @@ func (j *Journal) begin(dir string) error {
 	if err := os.MkdirAll(filepath.Dir(j.path), 0o700); err != nil { // pod templates may contain secrets
 		return err
 	}
-	return j.hold()
+	return j.acquireLock()
 }
 
-func (j *Journal) hold() error {
-	lock, err := filelock.Try(j.path + ".lock")
+func (j *Journal) acquireLock() error {
+	lock, err := filelock.TryLock(j.path + ".lock")
 	if err == nil && lock == nil {
 		err = ErrBusy
 	}
@@ -88,7 +88,7 @@ func (j *Journal) end() error {
 const maxJournalSize = 64 * bounded.MiB
 
 // LoadJournals reads the journals of a cluster's unfinished drills.
-func Journals(dir, cluster string) ([]*Journal, error) {
+func LoadJournals(dir, cluster string) ([]*Journal, error) {
 	files, err := filepath.Glob(filepath.Join(dir, cluster, "*.json"))
 	if err != nil {
 		return nil, err
@@ -110,7 +110,7 @@ func Journals(dir, cluster string) ([]*Journal, error) {
 
 // recordWrite saves a value that is about to be written. On a field's first write it also saves the
 // original value.
-func (j *Journal) note(path []string, now, next any) error {
+func (j *Journal) recordWrite(path []string, now, next any) error {
 	i := j.field(path)
 	if i < 0 {
 		found, err := json.Marshal(now)
@@ -118,19 +118,19 @@ func (j *Journal) note(path []string, now, next any) error {
 			return err
 		}
 		i = len(j.Fields)
-		j.Fields = append(j.Fields, Field{Path: path, Found: found})
+		j.Fields = append(j.Fields, JournalField{Path: path, Original: found})
 	}
 	raw, err := json.Marshal(next)
 	if err != nil {
 		return err
 	}
-	j.Fields[i].Wrote = append(j.Fields[i].Wrote, raw)
+	j.Fields[i].Written = append(j.Fields[i].Written, raw)
 	return j.save()
 }
 
 // field returns the index of the field at path, or -1 if it has not been written.
 func (j *Journal) field(path []string) int {
-	return slices.IndexFunc(j.Fields, func(f Field) bool { return slices.Equal(f.Path, path) })
+	return slices.IndexFunc(j.Fields, func(f JournalField) bool { return slices.Equal(f.Path, path) })
 }
 
 // template returns the original pod template if it has the given hash and was changed. Otherwise it
@@ -141,38 +141,38 @@ func (j *Journal) template(hash string) any {
 		return nil
 	}
 	var out any
-	if err := json.Unmarshal(j.Fields[i].Found, &out); err != nil {
+	if err := json.Unmarshal(j.Fields[i].Original, &out); err != nil {
 		panic(err) // marshaled by recordWrite
 	}
 	return out
 }
 
 // fieldsOwnedBy returns the journal's fields whose current value in o has the given owner.
-func (j *Journal) fieldsOwnedBy(who owner, o *unstructured.Unstructured) []Field {
-	return slices.DeleteFunc(slices.Clone(j.Fields), func(f Field) bool {
+func (j *Journal) fieldsOwnedBy(who owner, o *unstructured.Unstructured) []JournalField {
+	return slices.DeleteFunc(slices.Clone(j.Fields), func(f JournalField) bool {
 		now, _, _ := unstructured.NestedFieldNoCopy(o.Object, f.Path...)
-		return f.whose(now) != who
+		return f.ownerOf(now) != who
 	})
 }
 
 // ownerOf classifies a field's current value as original, written by Reckon or written by another
 // client.
-func (f Field) whose(now any) owner {
+func (f JournalField) ownerOf(now any) owner {
 	switch {
-	case same(f.Found, now):
-		return asFound
-	case slices.ContainsFunc(f.Wrote, func(raw json.RawMessage) bool { return same(raw, now) }):
-		return ours
+	case same(f.Original, now):
+		return ownerOriginal
+	case slices.ContainsFunc(f.Written, func(raw json.RawMessage) bool { return same(raw, now) }):
+		return ownerReckon
 	}
-	return theirs
+	return ownerOther
 }
 
 type owner int
 
 const (
-	asFound owner = iota
-	ours
-	theirs
+	ownerOriginal owner = iota
+	ownerReckon
+	ownerOther
 )
 
 func same(raw json.RawMessage, now any) bool {

@@ -22,10 +22,10 @@ var (
 )
 
 // statusCommands are the moves that write only the Rollout's status.
-var statusWords = []string{rollout.Promote, rollout.PromoteFull, rollout.SkipStep, rollout.SkipAll, rollout.Abort, rollout.Retry}
+var statusCommands = []string{rollout.MovePromote, rollout.MovePromoteFull, rollout.MoveSkipStep, rollout.MoveSkipAll, rollout.MoveAbort, rollout.MoveRetry}
 
 // moveScope describes what a move writes and the trust tier that it needs.
-type reach struct {
+type moveScope struct {
 	tier trust.Tier
 	// resource is the patched resource, or "" if the move writes nothing.
 	resource string
@@ -35,57 +35,57 @@ type reach struct {
 
 // scopeOf returns what a move writes. It fails for moves that work only on clusters managed by
 // Reckon.
-func reachOf(m rollout.Move) (reach, error) {
-	spec := func(field []string) (reach, error) { return reach{trust.Template, runner.Rollouts, field}, nil }
+func scopeOf(m rollout.ScriptMove) (moveScope, error) {
+	spec := func(field []string) (moveScope, error) { return moveScope{trust.Template, runner.Rollouts, field}, nil }
 	switch {
 	case m.Lose != nil || m.Regain != nil:
-		return reach{}, fmt.Errorf("%s: pods are not ours there, and nobody decides over their readiness", m)
-	case m.Set != nil || m.Load != nil || slices.Contains([]string{rollout.Pass, rollout.Fail, rollout.Unpin, rollout.RestartPods}, m.Word):
-		return reach{}, fmt.Errorf("%s: that is made on clusters of Reckon's own only; leave out --context", m)
-	case m.OfController():
-		return reach{}, fmt.Errorf("%s: the controller there is not ours; `reckon watch --all` judges its upgrade", m)
-	case m.Word == rollout.Apply:
-		return reach{}, fmt.Errorf("%s: there is no manifest here; write what it changes, and by git if Git applies it", m)
+		return moveScope{}, fmt.Errorf("%s: pods are not ours there, and nobody decides over their readiness", m)
+	case m.Set != nil || m.Load != nil || slices.Contains([]string{rollout.MoveAnalysisSucceeds, rollout.MoveAnalysisFails, rollout.MoveUnpinStable, rollout.MoveRestartPods}, m.Keyword):
+		return moveScope{}, fmt.Errorf("%s: that is made on clusters of Reckon's own only; leave out --context", m)
+	case m.AffectsController():
+		return moveScope{}, fmt.Errorf("%s: the controller there is not ours; `reckon watch --all` judges its upgrade", m)
+	case m.Keyword == rollout.MoveApplyAgain:
+		return moveScope{}, fmt.Errorf("%s: there is no manifest here; write what it changes, and by git if Git applies it", m)
 	case m.By != "" || m.Until != nil || m.Wait != nil:
-		return reach{tier: trust.Watch}, nil
-	case slices.Contains(statusWords, m.Word):
-		return reach{tier: trust.Status, resource: runner.Rollouts + "/status"}, nil
-	case m.Word == rollout.Update, m.Word == rollout.RollBack:
+		return moveScope{tier: trust.Watch}, nil
+	case slices.Contains(statusCommands, m.Keyword):
+		return moveScope{tier: trust.Status, resource: runner.Rollouts + "/status"}, nil
+	case m.Keyword == rollout.MoveUpdate, m.Keyword == rollout.MoveRollBack:
 		return spec(templateField)
-	case m.Steps != nil, m.Word == rollout.DropWeight:
+	case m.Steps != nil, m.Keyword == rollout.MoveDropLastWeight:
 		return spec(stepsField)
 	case m.Scale != nil:
 		return spec(replicasField)
 	}
-	return reach{}, fmt.Errorf("%s: no move for a cluster of somebody's", m)
+	return moveScope{}, fmt.Errorf("%s: no move for a cluster of somebody's", m)
 }
 
 // changesSpec reports whether Reckon itself changes the Rollout's spec in s.
 func changesSpec(s rollout.Script) bool {
-	return slices.ContainsFunc(s, func(m rollout.Move) bool {
-		r, _ := reachOf(m) // checked by RequiredTier
+	return slices.ContainsFunc(s, func(m rollout.ScriptMove) bool {
+		r, _ := scopeOf(m) // checked by RequiredTier
 		return r.field != nil
 	})
 }
 
 // skippedWhenIdle reports whether m is left out when no update is in progress, because
 // `kubectl argo rollouts` would send nothing either.
-func skippedWhenIdle(m rollout.Move) bool {
-	return m.Word == rollout.PromoteFull && m.By == "" && !m.AtOnce
+func skippedWhenIdle(m rollout.ScriptMove) bool {
+	return m.Keyword == rollout.MovePromoteFull && m.By == "" && !m.AtOnce
 }
 
 // instruction describes the change that the user must make for a move "by git" or "by you".
-func instruction(m rollout.Move) string {
+func instruction(m rollout.ScriptMove) string {
 	var change string
 	switch {
-	case m.Word == rollout.Update:
+	case m.Keyword == rollout.MoveUpdate:
 		change = "change the pod template, for example by adding an annotation"
-	case m.Word == rollout.RollBack && m.Revision == 0:
+	case m.Keyword == rollout.MoveRollBack && m.Revision == 0:
 		change = "revert the last change of the pod template"
-	case m.Word == rollout.DropWeight:
+	case m.Keyword == rollout.MoveDropLastWeight:
 		change = "remove the last setWeight from the steps"
 	default:
-		change = rollout.Move{Word: m.Word, Revision: m.Revision, Details: rollout.Details{Scale: m.Scale, Steps: m.Steps, Wait: m.Wait}}.String()
+		change = rollout.ScriptMove{Keyword: m.Keyword, Revision: m.Revision, Details: rollout.Details{Scale: m.Scale, Steps: m.Steps, Wait: m.Wait}}.String()
 	}
 	if m.By == "git" {
 		change += ", then commit and sync"
@@ -98,9 +98,9 @@ var ErrNoSteps = errors.New("the Rollout has no step that sets a weight")
 
 // stepsAfter returns the canary steps that result from applying m to now. Dropping a weight leaves
 // all other steps unchanged.
-func stepsAfter(m rollout.Move, now []any) ([]any, error) {
+func stepsAfter(m rollout.ScriptMove, now []any) ([]any, error) {
 	if m.Steps != nil {
-		raw, err := json.Marshal(runner.StepsOf(m.Steps.Model()))
+		raw, err := json.Marshal(runner.ToCanarySteps(m.Steps.Model()))
 		if err != nil {
 			return nil, err
 		}
@@ -122,8 +122,8 @@ const drillAnnotation = "reckon.dev/drill"
 // updated returns a copy of template that differs only in drillAnnotation.
 func updated(template map[string]any, id string) map[string]any {
 	out := clone(template)
-	meta := mapping(out, "metadata")
-	mapping(meta, "annotations")[drillAnnotation] = id
+	meta := ensureMap(out, "metadata")
+	ensureMap(meta, "annotations")[drillAnnotation] = id
 	return out
 }
 
@@ -131,12 +131,12 @@ func updated(template map[string]any, id string) map[string]any {
 // does.
 func undone(template map[string]any) map[string]any {
 	out := clone(template)
-	delete(mapping(mapping(out, "metadata"), "labels"), v1alpha1.DefaultRolloutUniqueLabelKey)
+	delete(ensureMap(ensureMap(out, "metadata"), "labels"), v1alpha1.DefaultRolloutUniqueLabelKey)
 	return out
 }
 
 // ensureMap returns the map at field, creating it if needed.
-func mapping(of map[string]any, field string) map[string]any {
+func ensureMap(of map[string]any, field string) map[string]any {
 	if out, ok := of[field].(map[string]any); ok {
 		return out
 	}

@@ -32,7 +32,7 @@ type Drill struct {
 	Name   string
 	Script rollout.Script
 	// JournalDir is the directory of the undo journals.
-	Journals string
+	JournalDir string
 	// AllowDrift permits changing the spec of a Rollout that Argo CD or Flux manages.
 	AllowDrift bool
 }
@@ -53,10 +53,10 @@ type Plan struct {
 	Spec     string `json:"spec"`
 	// Writes lists every write that the drill may make. Managers lists the Rollout's other field
 	// managers.
-	Writes   []trust.Write `json:"writes"`
-	Managers []string      `json:"managers"`
-	Moves    []Step        `json:"moves"`
-	Worst    []Worst       `json:"worst"`
+	Writes   []trust.Write   `json:"writes"`
+	Managers []string        `json:"managers"`
+	Moves    []PlanStep      `json:"moves"`
+	Worst    []GuardForecast `json:"worst"`
 	// Stop is the kubectl command that stops the drill.
 	Stop  string     `json:"lever"`
 	Notes []string   `json:"notes,omitempty"`
@@ -64,7 +64,7 @@ type Plan struct {
 }
 
 // PlanStep is one move of a plan and its predicted result.
-type Step struct {
+type PlanStep struct {
 	Move string `json:"move"`
 	// Until is the minimum canary weight, in percent, at which the next step starts.
 	Until *int `json:"until,omitempty"`
@@ -76,11 +76,11 @@ type Step struct {
 	Writes string `json:"writes,omitempty"`
 	By     string `json:"by"`
 	// IfInterrupted is the state that the Rollout reaches if Reckon exits after this step.
-	Left Rest `json:"left"`
+	IfInterrupted SteadyState `json:"left"`
 }
 
 // Title returns the step's name in both the plan and the run. Index counts from 0.
-func (s Step) Title(index int) string {
+func (s PlanStep) Title(index int) string {
 	title := fmt.Sprintf("%d: %s", index+1, s.Move)
 	if s.Until != nil {
 		title += fmt.Sprintf(" until the weight is at least %d", *s.Until)
@@ -89,7 +89,7 @@ func (s Step) Title(index int) string {
 }
 
 // Duration returns the step's predicted duration.
-func (s Step) Duration() time.Duration { return time.Duration(s.Seconds) * time.Second }
+func (s PlanStep) Duration() time.Duration { return time.Duration(s.Seconds) * time.Second }
 
 // Duration returns the predicted duration of all steps.
 func (p *Plan) Duration() (total time.Duration) {
@@ -101,9 +101,9 @@ func (p *Plan) Duration() (total time.Duration) {
 
 // SteadyState describes a Rollout once its controller is idle. Versions are pod template hashes, or
 // "new" and a number for a template that does not exist yet.
-type Rest struct {
+type SteadyState struct {
 	Stable  string `json:"stable"`
-	Wanted  string `json:"wanted"`
+	Desired string `json:"wanted"`
 	Weight  int    `json:"weight"`
 	Aborted bool   `json:"aborted,omitempty"`
 	// Unsafe lists the guards that remain exceeded.
@@ -111,17 +111,17 @@ type Rest struct {
 }
 
 // GuardForecast holds a guard's predicted worst value for several replica counts.
-type Worst struct {
-	Guard string  `json:"guard"`
-	Limit float64 `json:"limit"`
-	At    []At    `json:"at"`
+type GuardForecast struct {
+	Guard  string          `json:"guard"`
+	Limit  float64         `json:"limit"`
+	Points []ForecastPoint `json:"at"`
 }
 
 // ForecastPoint is a guard's worst value at one replica count. Reason explains why that count was
 // chosen.
-type At struct {
+type ForecastPoint struct {
 	Replicas int     `json:"replicas"`
-	Why      string  `json:"why"`
+	Reason   string  `json:"why"`
 	Value    float64 `json:"value"`
 }
 
@@ -150,10 +150,10 @@ const StopAnnotation = "reckon.dev/stop"
 
 // RequiredTier returns the trust tier that a script needs. It fails if a move is not supported on a
 // live cluster.
-func Tier(s rollout.Script) (trust.Tier, error) {
+func RequiredTier(s rollout.Script) (trust.Tier, error) {
 	out := trust.Watch
 	for i, m := range s {
-		r, err := reachOf(m)
+		r, err := scopeOf(m)
 		if err != nil {
 			return "", fmt.Errorf("script[%d]: %w", i, err)
 		}
@@ -165,15 +165,15 @@ func Tier(s rollout.Script) (trust.Tier, error) {
 }
 
 // ReadPermissions returns the RBAC permissions to watch a site and to plan drills there.
-func ReadRights(site livewatch.Site) []trust.Right {
-	return append(site.Rights(), trust.Right{Namespace: site.Namespace, Resource: autoscalers, Verbs: []string{"list"}})
+func ReadPermissions(site livewatch.Site) []trust.Permission {
+	return append(site.Permissions(), trust.Permission{Namespace: site.Namespace, Resource: autoscalers, Verbs: []string{"list"}})
 }
 
 // RequiredPermissions returns the RBAC permissions to run a script, including those to read.
-func Rights(namespace, name string, s rollout.Script) []trust.Right {
-	out := ReadRights(livewatch.Site{Namespace: namespace})
+func RequiredPermissions(namespace, name string, s rollout.Script) []trust.Permission {
+	out := ReadPermissions(livewatch.Site{Namespace: namespace})
 	for _, w := range writesOf(namespace, name, s) {
-		out = append(out, trust.Right{Namespace: namespace, Resource: w.Resource, Verbs: []string{w.Verb}, Names: []string{name}})
+		out = append(out, trust.Permission{Namespace: namespace, Resource: w.Resource, Verbs: []string{w.Verb}, Names: []string{name}})
 	}
 	return out
 }
@@ -183,7 +183,7 @@ func Rights(namespace, name string, s rollout.Script) []trust.Right {
 func writesOf(namespace, name string, s rollout.Script) []trust.Write {
 	var resources []string
 	for _, m := range s {
-		r, _ := reachOf(m) // checked by RequiredTier
+		r, _ := scopeOf(m) // checked by RequiredTier
 		resources = append(resources, r.resource)
 		if r.field != nil {
 			resources = append(resources, r.resource+"/status")
@@ -194,31 +194,31 @@ func writesOf(namespace, name string, s rollout.Script) []trust.Write {
 
 // Plan returns what the drill would do now. It does not write to the cluster.
 func (d *Drill) Plan(ctx context.Context) (*Plan, error) {
-	tape, err := d.Record(ctx, os.DevNull, func(error) {})
+	rec, err := d.Record(ctx, os.DevNull, func(error) {})
 	if err != nil {
 		return nil, err
 	}
-	t, err := d.target(tape, nil)
+	t, err := d.target(rec, nil)
 	if err != nil {
-		return nil, errors.Join(err, tape.Close(ctx))
+		return nil, errors.Join(err, rec.Close(ctx))
 	}
 	p, _, err := d.plan(ctx, t)
-	return p, errors.Join(err, tape.Close(ctx))
+	return p, errors.Join(err, rec.Close(ctx))
 }
 
 // target starts following the Rollout, with a client that can make only the given writes.
-func (d *Drill) target(tape *livewatch.Tape, writes []trust.Write) (*target, error) {
-	if err := d.There(tape, d.Name); err != nil {
+func (d *Drill) target(rec *livewatch.NamespaceRecorder, writes []trust.Write) (*target, error) {
+	if err := d.CheckRolloutExists(rec, d.Name); err != nil {
 		return nil, err
 	}
-	t := &target{Run: d.Run, name: d.Name, tape: tape, wrote: &versions{}, live: tape.Follow(d.Namespace, d.Name)}
+	t := &target{Run: d.Run, name: d.Name, recorder: rec, wrote: &writtenVersions{}, live: rec.Follow(d.Namespace, d.Name)}
 	var err error
-	t.client, err = newClient(d.Site, tape, t.wrote, writes)
+	t.client, err = newClient(d.Site, rec, t.wrote, writes)
 	return t, err
 }
 
-func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *infer.Standing, error) {
-	left, err := Journals(d.Journals, d.Access.UID)
+func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *infer.RolloutState, error) {
+	left, err := LoadJournals(d.JournalDir, d.Access.UID)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -229,40 +229,40 @@ func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *infer.Standing, er
 	if err != nil {
 		return nil, nil, err
 	}
-	now, _, err := t.standing()
+	now, _, err := t.currentState()
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := d.fits(o, now); err != nil {
+	if err := d.checkPreconditions(o, now); err != nil {
 		return nil, nil, err
 	}
-	scaler, most, err := d.autoscaler(ctx)
+	scaler, maxReplicas, err := d.autoscaler(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	if scaler != "" && slices.ContainsFunc(d.Script, func(m rollout.Move) bool { return m.Scale != nil && m.By == "" }) {
+	if scaler != "" && slices.ContainsFunc(d.Script, func(m rollout.ScriptMove) bool { return m.Scale != nil && m.By == "" }) {
 		return nil, nil, trust.Refuse("HorizontalPodAutoscaler %s has the replicas of %s: it would undo a move that scales", scaler, d.Name)
 	}
-	params := now.Params.On(d.Script)
+	params := now.Params.WithScript(d.Script)
 	spec, _, _ := unstructured.NestedMap(o.Object, "spec")
 	stop := fmt.Sprintf("kubectl -n %s annotate rollout %s %s=WHY", d.Namespace, d.Name, StopAnnotation)
 	out := &Plan{
 		Drill: d.Drill, Context: d.Access.Context, Server: d.Access.Server, Cluster: d.Access.UID, Rollout: d.Namespace + "/" + d.Name,
-		Version: d.Version, Replicas: params.Replicas, Template: now.Wanted, Spec: digest(spec), Writes: writesOf(d.Namespace, d.Name, d.Script),
+		Version: d.Version, Replicas: params.Replicas, Template: now.Desired, Spec: digest(spec), Writes: writesOf(d.Namespace, d.Name, d.Script),
 		Managers: managers(o), Stop: stop, Gate: d.Gate,
 	}
 	out.Moves = d.steps(params)
-	sizes := []At{{Replicas: params.Replicas, Why: "now"}}
-	if most > params.Replicas {
-		sizes = append(sizes, At{Replicas: most, Why: "maxReplicas of HorizontalPodAutoscaler " + scaler})
+	sizes := []ForecastPoint{{Replicas: params.Replicas, Reason: "now"}}
+	if maxReplicas > params.Replicas {
+		sizes = append(sizes, ForecastPoint{Replicas: maxReplicas, Reason: "maxReplicas of HorizontalPodAutoscaler " + scaler})
 	}
-	if d.Production > 0 {
-		sizes = append(sizes, At{Replicas: d.Production, Why: "the parameter productionReplicas"})
+	if d.ProductionReplicas > 0 {
+		sizes = append(sizes, ForecastPoint{Replicas: d.ProductionReplicas, Reason: "the parameter productionReplicas"})
 	}
 	if out.Worst, err = d.worst(params, sizes); err != nil {
 		return nil, nil, err
 	}
-	out.Notes = append(scenario.VersionSet{scenario.ArgoRollouts: {d.Version}}.Notes(), doubts(params)...)
+	out.Notes = append(scenario.VersionSet{scenario.ArgoRollouts: {d.Version}}.Notes(), rollbackCaveats(params)...)
 	if tool := gitOpsOwner(o); tool != nil && changesSpec(d.Script) {
 		out.Notes = append(out.Notes, fmt.Sprintf("--allow-drift: the Rollout is managed by %s and will differ from Git during the drill. %s. "+
 			"That would end the drill as invalid", tool, tool.reverts))
@@ -271,36 +271,36 @@ func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *infer.Standing, er
 }
 
 // steps returns the plan's steps with their predicted results.
-func (d *Drill) steps(p *rollout.Params) []Step {
-	var out []Step
-	legs, timings := p.Script.Legs(), p.Timings(d.Version)
-	for i, left := range p.Lefts(d.Version, d.Guards) {
-		s := Step{Move: left.Move.String(), Until: legs[i].Until, By: left.Move.By, Left: rest(p, left)}
+func (d *Drill) steps(p *rollout.Params) []PlanStep {
+	var out []PlanStep
+	phases, timings := p.Script.Phases(), p.Timings(d.Version)
+	for i, left := range p.InterruptedStates(d.Version, d.Guards) {
+		s := PlanStep{Move: left.Move.String(), Until: phases[i].Until, By: left.Move.By, IfInterrupted: steadyState(p, left)}
 		s.Skipped = timings[i].Idle && skippedWhenIdle(left.Move)
 		if !s.Skipped {
-			s.Seconds = timings[i].Seconds + int(still.Round(time.Second).Seconds())
+			s.Seconds = timings[i].Seconds + int(settleTime.Round(time.Second).Seconds())
 		}
-		if r, _ := reachOf(left.Move); r.field != nil {
+		if r, _ := scopeOf(left.Move); r.field != nil {
 			s.Writes = strings.Join(r.field, ".")
 		} else if r.resource != "" {
 			s.Writes = "status"
 		}
 		if s.By == "" {
-			s.By = trust.Writer
+			s.By = trust.FieldManager
 		}
 		out = append(out, s)
 	}
 	return out
 }
 
-func rest(p *rollout.Params, left rollout.Left) Rest {
+func steadyState(p *rollout.Params, left rollout.InterruptedState) SteadyState {
 	name := func(version string) string {
-		if hash := p.Found.Hashes[version]; hash != "" {
+		if hash := p.Live.Hashes[version]; hash != "" {
 			return hash
 		}
 		return "new " + version
 	}
-	out := Rest{Stable: name(left.Stable), Wanted: name(left.Wanted), Weight: left.Weight, Aborted: left.Aborted}
+	out := SteadyState{Stable: name(left.Stable), Desired: name(left.Desired), Weight: left.Weight, Aborted: left.Aborted}
 	for _, g := range left.Guards {
 		if *g.Expected > g.Limit {
 			out.Unsafe = append(out.Unsafe, fmt.Sprintf("%s %g", g.ID, *g.Expected))
@@ -309,19 +309,19 @@ func rest(p *rollout.Params, left rollout.Left) Rest {
 	return out
 }
 
-func (d *Drill) worst(p *rollout.Params, sizes []At) ([]Worst, error) {
-	var out []Worst
+func (d *Drill) worst(p *rollout.Params, sizes []ForecastPoint) ([]GuardForecast, error) {
+	var out []GuardForecast
 	for _, size := range sizes {
-		guards, err := p.Scaled(size.Replicas).Worst(d.Version, d.Guards)
+		guards, err := p.WithReplicas(size.Replicas).PredictGuards(d.Version, d.Guards)
 		if err != nil {
 			return nil, err
 		}
 		for i, g := range guards {
 			if len(out) <= i {
-				out = append(out, Worst{Guard: g.ID, Limit: g.Limit})
+				out = append(out, GuardForecast{Guard: g.ID, Limit: g.Limit})
 			}
 			size.Value = *g.Expected
-			out[i].At = append(out[i].At, size)
+			out[i].Points = append(out[i].Points, size)
 		}
 	}
 	return out, nil
@@ -332,7 +332,7 @@ const autoscalers = "horizontalpodautoscalers.autoscaling"
 
 // autoscaler returns the name and maxReplicas of the Rollout's HorizontalPodAutoscaler, if it has
 // one.
-func (d *Drill) autoscaler(ctx context.Context) (name string, most int, err error) {
+func (d *Drill) autoscaler(ctx context.Context) (name string, maxReplicas int, err error) {
 	kube, err := clientset.NewForConfig(d.Access.Config())
 	if err != nil {
 		return "", 0, err

@@ -15,22 +15,22 @@ import (
 
 // checkPreconditions returns an error if the drill must not run on the Rollout in its current
 // state.
-func (d *Drill) fits(o *unstructured.Unstructured, now *infer.Standing) error {
+func (d *Drill) checkPreconditions(o *unstructured.Unstructured, now *infer.RolloutState) error {
 	name := d.Namespace + "/" + d.Name
-	if why, pulled := o.GetAnnotations()[StopAnnotation]; pulled {
+	if why, annotated := o.GetAnnotations()[StopAnnotation]; annotated {
 		return trust.Refuse("%s has the annotation %s=%q: drills are stopped there until it is taken away", name, StopAnnotation, why)
 	}
 	paused, _, _ := unstructured.NestedBool(o.Object, "spec", "paused")
 	switch {
 	case paused:
 		return trust.Refuse("%s has spec.paused: its controller does nothing", name)
-	case now.Waits || now.Aborted || !now.Rest:
+	case now.Updating || now.Aborted || !now.Idle:
 		return trust.Refuse("%s is not at rest: an update is under way or was aborted. A drill begins where nothing else happens", name)
 	case now.Params.Replicas == 0:
 		return trust.Refuse("%s has no replicas: there is nothing to drill", name)
 	}
 	for i, m := range d.Script {
-		r, _ := reachOf(m) // checked by RequiredTier
+		r, _ := scopeOf(m) // checked by RequiredTier
 		_, refers, _ := unstructured.NestedMap(o.Object, "spec", "workloadRef")
 		switch {
 		case r.field == nil:
@@ -99,7 +99,7 @@ func gitOpsOwner(o *unstructured.Unstructured) *gitOpsMatch {
 func managers(o *unstructured.Unstructured) []string {
 	out := []string{}
 	for _, f := range o.GetManagedFields() {
-		if f.Manager != trust.Writer {
+		if f.Manager != trust.FieldManager {
 			out = append(out, f.Manager)
 		}
 	}
@@ -108,27 +108,27 @@ func managers(o *unstructured.Unstructured) []string {
 }
 
 // rollbackCaveats lists reasons why a rollback of this Rollout says little about production.
-func doubts(p *rollout.Params) []string {
-	if !slices.ContainsFunc(p.Script, func(m rollout.Move) bool { return m.Word == rollout.RollBack }) {
+func rollbackCaveats(p *rollout.Params) []string {
+	if !slices.ContainsFunc(p.Script, func(m rollout.ScriptMove) bool { return m.Keyword == rollout.MoveRollBack }) {
 		return nil
 	}
 	var out []string
-	say := func(text string) { out = append(out, "a roll-back shows little here: "+text) }
+	addCaveat := func(text string) { out = append(out, "a roll-back shows little here: "+text) }
 	if p.Replicas < 2 {
-		say("there is one replica, and versions with one pod never lack some of theirs")
+		addCaveat("there is one replica, and versions with one pod never lack some of theirs")
 	}
-	if p.RollbackWindow == 0 && p.Subject.Object().Spec.Strategy.BlueGreen == nil {
-		say("there is no rollbackWindow, so it walks the steps as any update")
+	if p.RollbackWindow == 0 && p.UserRollout.Object().Spec.Strategy.BlueGreen == nil {
+		addCaveat("there is no rollbackWindow, so it walks the steps as any update")
 	}
-	if newer := newerReplicaSets(p.Found.World); p.RollbackWindow > 0 && newer >= p.RollbackWindow {
-		say(fmt.Sprintf("%d ReplicaSets are newer than the current one, which puts it outside the rollbackWindow of %d. "+
+	if newer := newerReplicaSets(p.Live.World); p.RollbackWindow > 0 && newer >= p.RollbackWindow {
+		addCaveat(fmt.Sprintf("%d ReplicaSets are newer than the current one, which puts it outside the rollbackWindow of %d. "+
 			"Deploy a new version first", newer, p.RollbackWindow))
 	}
 	if routing := rollouts.Routing(p.Routing); routing == rollouts.RoutingNone {
-		say("no traffic is routed, so pods are the weights")
+		addCaveat("no traffic is routed, so pods are the weights")
 	}
-	if p.ScaleDownDelay > patience {
-		say(fmt.Sprintf("the old version keeps its pods for %d s, and the drill does not wait so long", p.ScaleDownDelay))
+	if p.ScaleDownDelay > maxScaleDownWait {
+		addCaveat(fmt.Sprintf("the old version keeps its pods for %d s, and the drill does not wait so long", p.ScaleDownDelay))
 	}
 	return out
 }
@@ -147,4 +147,4 @@ func newerReplicaSets(w rollouts.World) (n int) {
 
 // maxScaleDownWait is how many seconds a drill waits for an old version to scale down; see the
 // scenario's README.
-const patience = 60
+const maxScaleDownWait = 60

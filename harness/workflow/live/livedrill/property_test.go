@@ -66,7 +66,7 @@ func (s *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		v := fmt.Sprintf(`{"groupVersion":"%s/%s","version":%q}`, name, version, version)
 		return fmt.Sprintf(`{"kind":"APIGroup","apiVersion":"v1","name":%q,"versions":[%s],"preferredVersion":%s}`, name, v, v)
 	}
-	answer := map[string]string{
+	response := map[string]string{
 		"/api":                           `{"kind":"APIVersions","versions":["v1"]}`,
 		"/apis":                          `{"kind":"APIGroupList","apiVersion":"v1","groups":[` + group("apps", "v1") + "," + group("argoproj.io", "v1alpha1") + `]}`,
 		"/apis/apps":                     group("apps", "v1"),
@@ -79,16 +79,16 @@ func (s *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			fmt.Sprintf(oneSet, "a", "a", 1) + "," + fmt.Sprintf(oneSet, "b", "b", 2) + `]}`,
 	}[r.URL.Path]
 	if strings.HasPrefix(r.URL.Path, "/apis/argoproj.io/v1alpha1/namespaces/shop/rollouts/checkout") {
-		answer = fmt.Sprintf(oneRollout, 10+len(s.writes))
+		response = fmt.Sprintf(oneRollout, 10+len(s.writes))
 	}
 	if r.Method != http.MethodGet {
 		s.writes = append(s.writes, r.Method+" "+r.URL.Path)
 	}
-	if answer == "" {
+	if response == "" {
 		w.WriteHeader(http.StatusNotFound)
-		answer = `{"kind":"Status","apiVersion":"v1","status":"Failure","code":404,"reason":"NotFound"}`
+		response = `{"kind":"Status","apiVersion":"v1","status":"Failure","code":404,"reason":"NotFound"}`
 	}
-	_, _ = io.WriteString(w, answer)
+	_, _ = io.WriteString(w, response)
 }
 
 // site trusts the server and returns it as a Site.
@@ -98,19 +98,19 @@ func (s *apiServer) site(t *testing.T) livewatch.Site {
 	config.Clusters["c"] = &api.Cluster{Server: s.URL, CertificateAuthorityData: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw})}
 	config.AuthInfos["u"] = &api.AuthInfo{Token: "t"}
 	config.Contexts["stage"] = &api.Context{Cluster: "c", AuthInfo: "u"}
-	place := trust.Place{Kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"), File: filepath.Join(t.TempDir(), "trust.yaml"), Getenv: func(string) string { return "" }}
-	if err := clientcmd.WriteToFile(*config, place.Kubeconfig); err != nil {
+	cfg := trust.Config{Kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"), File: filepath.Join(t.TempDir(), "trust.yaml"), Getenv: func(string) string { return "" }}
+	if err := clientcmd.WriteToFile(*config, cfg.Kubeconfig); err != nil {
 		t.Fatal(err)
 	}
-	c, err := place.Look(t.Context(), "stage")
+	c, err := cfg.Identify(t.Context(), "stage")
 	if err != nil {
 		t.Fatal(err)
 	}
 	c.Namespaces, c.Tier, c.Expires = []string{"shop"}, trust.Template, "2027-01-31"
-	if _, err := trust.Add(place.File, c); err != nil {
+	if _, err := trust.Add(cfg.File, c); err != nil {
 		t.Fatal(err)
 	}
-	access, err := place.Open(t.Context(), time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), trust.Wish{Context: "stage", Namespace: "shop", Tier: trust.Template})
+	access, err := cfg.Open(t.Context(), time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), trust.Request{Context: "stage", Namespace: "shop", Tier: trust.Template})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +118,7 @@ func (s *apiServer) site(t *testing.T) livewatch.Site {
 }
 
 // Random scripts must make only the writes that their plan lists.
-func TestNoScriptWritesWhatItsPlanDoesNotName(t *testing.T) {
+func TestScriptsMakeOnlyPlannedWrites(t *testing.T) {
 	t.Parallel()
 	server := newAPIServer(t)
 	site := server.site(t)
@@ -131,12 +131,12 @@ func TestNoScriptWritesWhatItsPlanDoesNotName(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = rec.Stop(t.Context()) })
-	phrases := append(rollout.Words(), "roll back to 1", "scale 5", "wait 1s", "update by git", "scale 3 by you", "lose 1 canary", "regain canary", "controller v1.9.2", `{"steps":[20]}`)
+	phrases := append(rollout.Keywords(), "roll back to 1", "scale 5", "wait 1s", "update by git", "scale 3 by you", "lose 1 canary", "regain canary", "controller v1.9.2", `{"steps":[20]}`)
 	total := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		var script rollout.Script
 		for _, phrase := range rapid.SliceOfN(rapid.SampledFrom(phrases), 1, 6).Draw(rt, "script") {
-			var m rollout.Move
+			var m rollout.ScriptMove
 			if !strings.HasPrefix(phrase, "{") {
 				phrase = fmt.Sprintf("%q", phrase)
 			}
@@ -145,15 +145,15 @@ func TestNoScriptWritesWhatItsPlanDoesNotName(t *testing.T) {
 			}
 			script = append(script, m)
 		}
-		if _, err := Tier(script); err != nil {
+		if _, err := RequiredTier(script); err != nil {
 			return // rejected before any request
 		}
 		planned := writesOf("shop", "checkout", script)
 		target := &target{
-			Run: livewatch.Run{Site: site, Version: "v1.9.2"}, name: "checkout", wrote: &versions{}, id: "d",
+			Run: livewatch.Run{Site: site, Version: "v1.9.2"}, name: "checkout", wrote: &writtenVersions{}, id: "d",
 			journal: &Journal{path: filepath.Join(t.TempDir(), "j"), Hash: "b"},
 		}
-		if target.client, err = newClient(site, &livewatch.Tape{Recorder: rec}, target.wrote, planned); err != nil {
+		if target.client, err = newClient(site, &livewatch.NamespaceRecorder{Recorder: rec}, target.wrote, planned); err != nil {
 			rt.Fatal(err)
 		}
 		server.mu.Lock()

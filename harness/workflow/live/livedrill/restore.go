@@ -22,7 +22,7 @@ import (
 )
 
 // restoreTimeout limits a restore. After that, the user must run `reckon clean`.
-const backLimit = 15 * time.Minute
+const restoreTimeout = 15 * time.Minute
 
 // restoreProgress is the interval of progress lines while a restore waits for the controller.
 const restoreProgress = 10 * time.Second
@@ -30,49 +30,49 @@ const restoreProgress = 10 * time.Second
 // restore undoes the drill's changes, waits for steady state, and describes the Rollout as it then
 // reads it from the server. It keeps later changes by other clients. The error is a LeftError.
 func (d *Drill) restore(ctx context.Context, t *target) (string, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, backLimit, fmt.Errorf("it did not come to rest within %s", backLimit))
+	ctx, cancel := context.WithTimeoutCause(ctx, restoreTimeout, fmt.Errorf("it did not come to rest within %s", restoreTimeout))
 	defer cancel()
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	go d.pulse(ctx, fail)
-	final, err := d.back(ctx, t)
+	go d.monitorConnection(ctx, fail)
+	final, err := d.restoreFields(ctx, t)
 	if err == nil {
 		err = t.journal.end()
 	}
 	if err == nil {
 		return describeRestore(t.journal, t.original, final), nil
 	}
-	return "", &cluster.LeftError{
-		What: fmt.Sprintf("what a drill changed of %s/%s", d.Namespace, d.Name), Remedy: cluster.Clean + " --context " + d.Access.Context, Err: cause(ctx, err),
+	return "", &cluster.CleanupError{
+		Resources: fmt.Sprintf("what a drill changed of %s/%s", d.Namespace, d.Name), Remedy: cluster.CleanCommand + " --context " + d.Access.Context, Err: cause(ctx, err),
 	}
 }
 
 // restoreFields restores one field at a time, in the order that the model finds safest, and returns
 // the Rollout's final state.
-func (d *Drill) back(ctx context.Context, t *target) (*unstructured.Unstructured, error) {
+func (d *Drill) restoreFields(ctx context.Context, t *target) (*unstructured.Unstructured, error) {
 	readOnly := len(writesOf(d.Namespace, d.Name, d.Script)) == 0
-	for range mostSteps {
+	for range maxRestoreSteps {
 		o, err := t.get(ctx)
 		if err != nil || readOnly || string(o.GetUID()) != t.journal.UID {
 			return o, err
 		}
-		now, _, err := t.standing()
+		now, _, err := t.currentState()
 		if err != nil {
 			return nil, err
 		}
-		next := wayOut(now, d, t.journal, t.journal.fieldsOwnedBy(ours, o))
+		next := nextRestoreStep(now, d, t.journal, t.journal.fieldsOwnedBy(ownerReckon, o))
 		if next == nil {
 			return o, nil
 		}
-		d.Say("restoring: %s", next.move)
+		d.Logf("restoring: %s", next.move)
 		if err := next.make(ctx, t); err != nil {
 			return nil, err
 		}
 		reported := d.Clock.Now()
-		if err := t.follow(ctx, func(now *infer.Standing, _ *infer.Reader, steady time.Duration) (bool, error) {
+		if err := t.follow(ctx, func(now *infer.RolloutState, _ *infer.MoveDetector, steady time.Duration) (bool, error) {
 			if d.Clock.Since(reported) >= restoreProgress {
 				reported = d.Clock.Now()
-				d.Say("restoring: %s", describeWait(now))
+				d.Logf("restoring: %s", describeWait(now))
 			}
 			return next.hurried || t.settled(now, steady, nil), nil
 		}); err != nil {
@@ -83,11 +83,11 @@ func (d *Drill) back(ctx context.Context, t *target) (*unstructured.Unstructured
 }
 
 // describeWait states what a Rollout that is not in steady state is waiting for.
-func describeWait(now *infer.Standing) string {
-	if now.Stable == now.Wanted {
+func describeWait(now *infer.RolloutState) string {
+	if now.Stable == now.Desired {
 		return fmt.Sprintf("version %s has all traffic; waiting for the ReplicaSets to finish scaling", now.Stable)
 	}
-	return fmt.Sprintf("version %s has reached %d %% of the traffic; waiting for its pods and pauses", now.Wanted, now.Weight)
+	return fmt.Sprintf("version %s has reached %d %% of the traffic; waiting for its pods and pauses", now.Desired, now.Weight)
 }
 
 // describeRestore states what was restored and what still differs. Original may be nil.
@@ -97,7 +97,7 @@ func describeRestore(j *Journal, original, final *unstructured.Unstructured) str
 		return name + " was deleted and created again, so nothing was restored."
 	}
 	var differing []string
-	for _, f := range j.fieldsOwnedBy(theirs, final) {
+	for _, f := range j.fieldsOwnedBy(ownerOther, final) {
 		differing = append(differing, strings.Join(f.Path, "."))
 	}
 	if original != nil {
@@ -135,45 +135,45 @@ func specDifferences(a, b *unstructured.Unstructured) []string {
 }
 
 // maxRestoreSteps exceeds what any restore needs: three fields, each followed by a promotion.
-const mostSteps = 10
+const maxRestoreSteps = 10
 
 // restoreStep restores one field or sends one command.
-type step struct {
-	move    rollout.Move
-	field   *Field
+type restoreStep struct {
+	move    rollout.ScriptMove
+	field   *JournalField
 	hurried bool
 }
 
-func (s step) make(ctx context.Context, t *target) error {
+func (s restoreStep) make(ctx context.Context, t *target) error {
 	if s.field == nil {
 		return t.make(ctx, s.move)
 	}
 	return t.change(ctx, s.field.Path, func(*unstructured.Unstructured) (any, error) {
 		var found any
-		return found, json.Unmarshal(s.field.Found, &found)
+		return found, json.Unmarshal(s.field.Original, &found)
 	})
 }
 
 // nextRestoreStep returns the first step of the restore order that the model finds safest, or nil
 // if nothing remains.
-func wayOut(now *infer.Standing, d *Drill, j *Journal, todo []Field) *step {
-	var steps []step
+func nextRestoreStep(now *infer.RolloutState, d *Drill, j *Journal, todo []JournalField) *restoreStep {
+	var steps []restoreStep
 	// On a tie, prefer the order that restores the pod template first.
-	todo = slices.SortedStableFunc(slices.Values(todo), func(a, b Field) int { return cmp.Compare(rank(a), rank(b)) })
+	todo = slices.SortedStableFunc(slices.Values(todo), func(a, b JournalField) int { return cmp.Compare(rank(a), rank(b)) })
 	for i := range todo {
-		steps = append(steps, step{move: moveOf(now.Params, j, todo[i]), field: &todo[i]})
+		steps = append(steps, restoreStep{move: moveOf(now.Params, j, todo[i]), field: &todo[i]})
 	}
 	// Never promote another client's update.
-	mine := now.Wanted == j.Hash || slices.ContainsFunc(todo, func(f Field) bool { return slices.Equal(f.Path, templateField) })
-	all := ways(steps, mine)
-	best := slices.MinFunc(all, func(a, b []step) int { return d.cost(now.Params, a).compare(d.cost(now.Params, b)) })
+	mine := now.Desired == j.Hash || slices.ContainsFunc(todo, func(f JournalField) bool { return slices.Equal(f.Path, templateField) })
+	all := restoreOrders(steps, mine)
+	best := slices.MinFunc(all, func(a, b []restoreStep) int { return d.cost(now.Params, a).compare(d.cost(now.Params, b)) })
 	if len(best) == 0 {
 		return nil
 	}
 	return &best[0]
 }
 
-func rank(f Field) int {
+func rank(f JournalField) int {
 	if slices.Equal(f.Path, templateField) {
 		return 0
 	}
@@ -181,44 +181,44 @@ func rank(f Field) int {
 }
 
 // moveOf returns the model's move that corresponds to restoring field f.
-func moveOf(p *rollout.Params, j *Journal, f Field) rollout.Move {
+func moveOf(p *rollout.Params, j *Journal, f JournalField) rollout.ScriptMove {
 	switch {
 	case slices.Equal(f.Path, stepsField):
 		steps := rolloutspec.Steps{}
-		_ = json.Unmarshal(f.Found, &steps) // parsed when the drill started
-		return rollout.Move{Details: rollout.Details{Steps: &steps}}
+		_ = json.Unmarshal(f.Original, &steps) // parsed when the drill started
+		return rollout.ScriptMove{Details: rollout.Details{Steps: &steps}}
 	case slices.Equal(f.Path, replicasField):
 		replicas := 1
-		_ = json.Unmarshal(f.Found, &replicas) // null keeps the default
-		return rollout.Move{Details: rollout.Details{Scale: &replicas}}
+		_ = json.Unmarshal(f.Original, &replicas) // null keeps the default
+		return rollout.ScriptMove{Details: rollout.Details{Scale: &replicas}}
 	}
-	for _, rs := range p.Found.World.Sets {
-		if p.Found.Hashes[rs.Version] == j.Hash {
-			return rollout.Move{Word: rollout.RollBack, Revision: rs.Revision}
+	for _, rs := range p.Live.World.Sets {
+		if p.Live.Hashes[rs.Version] == j.Hash {
+			return rollout.ScriptMove{Keyword: rollout.MoveRollBack, Revision: rs.Revision}
 		}
 	}
-	return rollout.Move{Word: rollout.Update} // its ReplicaSet is gone
+	return rollout.ScriptMove{Keyword: rollout.MoveUpdate} // its ReplicaSet is gone
 }
 
 // restoreOrders returns every order of the steps. If promote is true, it adds variants with a full
 // promotion at the end or right after the pod template is restored.
-func ways(steps []step, promote bool) [][]step {
-	full := step{move: rollout.Move{Word: rollout.PromoteFull}}
+func restoreOrders(steps []restoreStep, promote bool) [][]restoreStep {
+	full := restoreStep{move: rollout.ScriptMove{Keyword: rollout.MovePromoteFull}}
 	if len(steps) == 0 && promote {
-		return [][]step{nil, {full}}
+		return [][]restoreStep{nil, {full}}
 	}
 	if len(steps) == 0 {
-		return [][]step{nil}
+		return [][]restoreStep{nil}
 	}
-	var out [][]step
+	var out [][]restoreStep
 	for i, first := range steps {
 		rest := slices.Concat(steps[:i], steps[i+1:])
-		for _, way := range ways(rest, promote) {
-			out = append(out, append([]step{first}, way...))
-			if first.field != nil && slices.Equal(first.field.Path, templateField) && !slices.ContainsFunc(way, func(s step) bool { return s.field == nil }) {
+		for _, way := range restoreOrders(rest, promote) {
+			out = append(out, append([]restoreStep{first}, way...))
+			if first.field != nil && slices.Equal(first.field.Path, templateField) && !slices.ContainsFunc(way, func(s restoreStep) bool { return s.field == nil }) {
 				hurried, at := first, full
 				hurried.hurried, at.move.AtOnce = true, true
-				out = append(out, append([]step{hurried, at}, way...))
+				out = append(out, append([]restoreStep{hurried, at}, way...))
 			}
 		}
 	}
@@ -236,10 +236,10 @@ func (c cost) compare(other cost) int {
 	return cmp.Or(cmp.Compare(c.waits, other.waits), cmp.Compare(c.harm, other.harm), cmp.Compare(c.steps, other.steps))
 }
 
-func (d *Drill) cost(p *rollout.Params, way []step) cost {
+func (d *Drill) cost(p *rollout.Params, way []restoreStep) cost {
 	out := cost{steps: len(way)}
 	if len(way) == 0 {
-		if left := p.Found.World.Status; left.Current != left.Stable {
+		if left := p.Live.World.Status; left.Current != left.Stable {
 			out.waits = 1
 		}
 		return out
@@ -248,16 +248,16 @@ func (d *Drill) cost(p *rollout.Params, way []step) cost {
 	for _, s := range way {
 		script = append(script, s.move)
 	}
-	on := p.On(script)
-	guards, err := on.Worst(d.Version, d.Guards)
+	on := p.WithScript(script)
+	guards, err := on.PredictGuards(d.Version, d.Guards)
 	if err != nil {
 		return cost{waits: 2} // the model cannot simulate this order
 	}
 	for _, g := range guards {
 		out.harm += max(0, *g.Expected-g.Limit)
 	}
-	lefts := on.Lefts(d.Version, d.Guards)
-	if last := lefts[len(lefts)-1]; last.Stable != last.Wanted {
+	lefts := on.InterruptedStates(d.Version, d.Guards)
+	if last := lefts[len(lefts)-1]; last.Stable != last.Desired {
 		out.waits = 1
 	}
 	return out
@@ -274,7 +274,7 @@ func Clean(ctx context.Context, journals []*Journal, open func(*Journal) (*Drill
 }
 
 func clean(ctx context.Context, j *Journal, open func(*Journal) (*Drill, error)) error {
-	if err := j.hold(); err != nil {
+	if err := j.acquireLock(); err != nil {
 		return trust.Refuse("%s/%s: %v", j.Namespace, j.Name, err)
 	}
 	defer j.lock.Release()
@@ -282,20 +282,20 @@ func clean(ctx context.Context, j *Journal, open func(*Journal) (*Drill, error))
 	if err != nil {
 		return err
 	}
-	d.Script = rollout.Script{{Word: rollout.Update}} // an update allows every write that a restore needs
-	tape, err := d.Record(ctx, os.DevNull, func(error) {})
+	d.Script = rollout.Script{{Keyword: rollout.MoveUpdate}} // an update allows every write that a restore needs
+	rec, err := d.Record(ctx, os.DevNull, func(error) {})
 	if err != nil {
 		return err
 	}
-	t, err := d.target(tape, writesOf(d.Namespace, d.Name, d.Script))
+	t, err := d.target(rec, writesOf(d.Namespace, d.Name, d.Script))
 	if err != nil {
-		return errors.Join(err, tape.Close(ctx))
+		return errors.Join(err, rec.Close(ctx))
 	}
 	t.journal = j
-	d.Say("undoing an unfinished drill on %s/%s", j.Namespace, j.Name)
+	d.Logf("undoing an unfinished drill on %s/%s", j.Namespace, j.Name)
 	restored, err := d.restore(ctx, t)
 	if err == nil {
-		d.Say("%s", restored)
+		d.Logf("%s", restored)
 	}
-	return errors.Join(err, tape.Close(ctx))
+	return errors.Join(err, rec.Close(ctx))
 }

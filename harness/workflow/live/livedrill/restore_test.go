@@ -21,11 +21,11 @@ import (
 
 // rolloutState returns a Rollout with 10 replicas that a drill changed from version a to b and to
 // other steps. index is the current step, and weight is the traffic weight of b.
-func stands(t *testing.T, stable string, index, weight int) *infer.Standing {
+func rolloutState(t *testing.T, stable string, index, weight int) *infer.RolloutState {
 	t.Helper()
-	live := &infer.Live{Namespace: "shop", Name: "checkout"}
+	live := &infer.LiveTracker{Namespace: "shop", Name: "checkout"}
 	put := func(rv uint64, resource, name, body string) {
-		live.Put(0, recording.Object{Change: recording.Listed, Resource: resource, Namespace: "shop", Name: name, RV: rv, Body: json.RawMessage(body)})
+		live.Add(0, recording.Object{Change: recording.Listed, Resource: resource, Namespace: "shop", Name: name, RV: rv, Body: json.RawMessage(body)})
 	}
 	set := func(hash string, revision, pods int) string {
 		return fmt.Sprintf(`{"metadata":{"name":"%s","namespace":"shop","creationTimestamp":"2026-01-01T00:0%d:00Z","labels":{"rollouts-pod-template-hash":"%[1]s"},
@@ -47,11 +47,11 @@ func stands(t *testing.T, stable string, index, weight int) *infer.Standing {
 		"strategy":{"canary":{"canaryService":"canary","stableService":"stable","trafficRouting":{"istio":{"virtualService":{"name":"checkout","routes":["primary"]}}},"steps":[{"setWeight":5},{"pause":{}}]}}},
 		"status":{"observedGeneration":"3","stableRS":%q,"currentPodHash":"b","currentStepIndex":%d,"phase":"Healthy","canary":{"weights":{"canary":{"weight":%d,"podTemplateHash":"b"},"stable":{"weight":%d,"podTemplateHash":%[1]q}}}}}`,
 		stable, index, weight, 100-weight))
-	r, err := live.Reader()
+	r, err := live.Replay()
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := r.Standing("v1.8.2", time.Date(2026, 1, 1, 1, 0, 0, 0, time.UTC), 0)
+	s, err := r.StateAt("v1.8.2", time.Date(2026, 1, 1, 1, 0, 0, 0, time.UTC), 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,24 +60,24 @@ func stands(t *testing.T, stable string, index, weight int) *infer.Standing {
 
 // A rollback within the window is safe only while the last setWeight is removed. Otherwise the
 // first pod gets all traffic. So the template must be restored before the steps.
-func TestTheWayOutIsTheSafest(t *testing.T) {
+func TestRestoreUsesSafestOrder(t *testing.T) {
 	t.Parallel()
-	steps := Field{Path: stepsField, Found: json.RawMessage(`[{"setWeight":5},{"pause":{"duration":"10s"}},{"setWeight":100}]`)}
-	template := Field{Path: templateField}
+	steps := JournalField{Path: stepsField, Original: json.RawMessage(`[{"setWeight":5},{"pause":{"duration":"10s"}},{"setWeight":100}]`)}
+	template := JournalField{Path: templateField}
 	d := &Drill{Run: livewatch.Run{Version: "v1.8.2"}}
 	j := &Journal{Hash: "a"}
 	for name, c := range map[string]struct {
-		now  *infer.Standing
-		todo []Field
+		now  *infer.RolloutState
+		todo []JournalField
 		want string
 	}{
-		"the drill's version is promoted": {stands(t, "b", 2, 0), []Field{steps, template}, "roll back to 1"},
-		"only steps are left":             {stands(t, "b", 2, 0), []Field{steps}, "edit steps to [5, pause 10s, 100]"},
-		"the drill's version is a canary": {stands(t, "a", 1, 5), []Field{template}, "roll back to 1"},
-		"somebody's update is under way":  {stands(t, "a", 1, 5), nil, ""},
+		"the drill's version is promoted": {rolloutState(t, "b", 2, 0), []JournalField{steps, template}, "roll back to 1"},
+		"only steps are left":             {rolloutState(t, "b", 2, 0), []JournalField{steps}, "edit steps to [5, pause 10s, 100]"},
+		"the drill's version is a canary": {rolloutState(t, "a", 1, 5), []JournalField{template}, "roll back to 1"},
+		"somebody's update is under way":  {rolloutState(t, "a", 1, 5), nil, ""},
 	} {
 		got := ""
-		if next := wayOut(c.now, d, j, c.todo); next != nil {
+		if next := nextRestoreStep(c.now, d, j, c.todo); next != nil {
 			got = next.move.String()
 		}
 		if got != c.want {
@@ -95,14 +95,14 @@ func TestJournalsOfEarlierReleasesAreRestored(t *testing.T) {
 	if err := errors.Join(os.Mkdir(filepath.Join(dir, "k"), 0o700), os.WriteFile(filepath.Join(dir, "k", "shop.checkout.json"), []byte(journal), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	journals, err := Journals(dir, "k")
+	journals, err := LoadJournals(dir, "k")
 	if err != nil || len(journals) != 1 {
 		t.Fatalf("%v, %v", journals, err)
 	}
 	live := func(uid string, replicas int64) *unstructured.Unstructured {
 		return &unstructured.Unstructured{Object: map[string]any{"metadata": map[string]any{"uid": uid}, "spec": map[string]any{"replicas": replicas}}}
 	}
-	if todo := journals[0].fieldsOwnedBy(ours, live("u", 5)); len(todo) != 1 {
+	if todo := journals[0].fieldsOwnedBy(ownerReckon, live("u", 5)); len(todo) != 1 {
 		t.Errorf("fields to restore: %v", todo)
 	}
 	for want, o := range map[string]*unstructured.Unstructured{
@@ -116,42 +116,42 @@ func TestJournalsOfEarlierReleasesAreRestored(t *testing.T) {
 
 func TestGitOpsRefusalsStateWhenTheToolReverts(t *testing.T) {
 	t.Parallel()
-	update, byGit := rollout.Move{Word: rollout.Update}, rollout.Move{Word: rollout.Update, Details: rollout.Details{By: "git"}}
-	idle := &infer.Standing{Rest: true, Params: &rollout.Params{Replicas: 2}}
+	update, byGit := rollout.ScriptMove{Keyword: rollout.MoveUpdate}, rollout.ScriptMove{Keyword: rollout.MoveUpdate, Details: rollout.Details{By: "git"}}
+	idle := &infer.RolloutState{Idle: true, Params: &rollout.Params{Replicas: 2}}
 	for label, want := range map[string]string{
 		"argocd.argoproj.io/tracking-id": "if selfHeal is on", "kustomize.toolkit.fluxcd.io/name": "unless the Kustomization is suspended",
 		"helm.toolkit.fluxcd.io/name": "if drift detection is on",
 	} {
 		o := &unstructured.Unstructured{}
 		o.SetLabels(map[string]string{label: "shop"})
-		if err := (&Drill{Script: rollout.Script{update}}).fits(o, idle); err == nil || !strings.Contains(err.Error(), want) {
+		if err := (&Drill{Script: rollout.Script{update}}).checkPreconditions(o, idle); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error %v, want %q", label, err, want)
 		}
 		for _, d := range []*Drill{{Script: rollout.Script{update}, AllowDrift: true}, {Script: rollout.Script{byGit}}} {
-			if err := d.fits(o, idle); err != nil {
+			if err := d.checkPreconditions(o, idle); err != nil {
 				t.Errorf("%s: %v", label, err)
 			}
 		}
 	}
 }
 
-func TestAFieldIsOursAsLongAsNobodyElseChangesIt(t *testing.T) {
+func TestFieldOwnership(t *testing.T) {
 	t.Parallel()
-	f := Field{Found: json.RawMessage(`{"a":1}`), Wrote: []json.RawMessage{json.RawMessage(`{"a":2}`)}}
-	absent := Field{Found: json.RawMessage(`null`), Wrote: []json.RawMessage{json.RawMessage(`3`)}}
+	f := JournalField{Original: json.RawMessage(`{"a":1}`), Written: []json.RawMessage{json.RawMessage(`{"a":2}`)}}
+	absent := JournalField{Original: json.RawMessage(`null`), Written: []json.RawMessage{json.RawMessage(`3`)}}
 	for name, c := range map[string]struct {
-		field Field
+		field JournalField
 		now   any
 		want  owner
 	}{
-		"as it was found":  {f, map[string]any{"a": int64(1)}, asFound},
-		"as we wrote it":   {f, map[string]any{"a": int64(2)}, ours},
-		"otherwise":        {f, map[string]any{"a": int64(2), "b": 1}, theirs},
-		"gone":             {f, nil, theirs},
-		"absent as before": {absent, nil, asFound},
-		"no more absent":   {absent, int64(3), ours},
+		"as it was found":  {f, map[string]any{"a": int64(1)}, ownerOriginal},
+		"as we wrote it":   {f, map[string]any{"a": int64(2)}, ownerReckon},
+		"otherwise":        {f, map[string]any{"a": int64(2), "b": 1}, ownerOther},
+		"gone":             {f, nil, ownerOther},
+		"absent as before": {absent, nil, ownerOriginal},
+		"no more absent":   {absent, int64(3), ownerReckon},
 	} {
-		if got := c.field.whose(c.now); got != c.want {
+		if got := c.field.ownerOf(c.now); got != c.want {
 			t.Errorf("%s: %d, expected %d", name, got, c.want)
 		}
 	}

@@ -23,15 +23,15 @@ import (
 
 // EndedError explains why a drill ended before its last move.
 type EndedError struct {
-	Why string
+	Reason string
 	// Deliberate reports that the user, or a guard that the user set, stopped the drill.
 	Deliberate bool
 }
 
-func (e *EndedError) Error() string { return e.Why }
+func (e *EndedError) Error() string { return e.Reason }
 
 func stopped(format string, args ...any) error {
-	return &EndedError{Why: fmt.Sprintf(format, args...), Deliberate: true}
+	return &EndedError{Reason: fmt.Sprintf(format, args...), Deliberate: true}
 }
 
 // IsStop reports whether err includes a deliberate stop.
@@ -44,7 +44,7 @@ func IsStop(err error) bool {
 type Result struct {
 	Dir engine.RunDir
 	// Run has no outcome if the drill ended before anything happened to the Rollout.
-	Run report.Run
+	Run report.RunData
 	// Restored describes the state in which the Rollout was left. It is empty if the drill did not
 	// start or the restore failed.
 	Restored string
@@ -52,8 +52,8 @@ type Result struct {
 
 // Execute runs the drill if its plan has the given hash. It always tries to undo its changes. If
 // that fails, the error is a LeftError.
-func (d *Drill) Play(ctx context.Context, hash string) (out Result, err error) {
-	if out.Dir, err = d.Dir(); err != nil {
+func (d *Drill) Execute(ctx context.Context, hash string) (out Result, err error) {
+	if out.Dir, err = d.CreateDir(); err != nil {
 		return out, err
 	}
 	defer func() {
@@ -63,36 +63,36 @@ func (d *Drill) Play(ctx context.Context, hash string) (out Result, err error) {
 	}()
 	drillCtx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	tape, err := d.Record(drillCtx, livewatch.Raw(out.Dir), fail)
+	rec, err := d.Record(drillCtx, livewatch.RawRecordingPath(out.Dir), fail)
 	if err != nil {
 		return out, err
 	}
-	t, p, err := d.prepare(drillCtx, tape, filepath.Base(string(out.Dir)), hash)
+	t, p, err := d.prepare(drillCtx, rec, filepath.Base(string(out.Dir)), hash)
 	if err != nil {
-		return out, errors.Join(err, tape.Close(ctx))
+		return out, errors.Join(err, rec.Close(ctx))
 	}
 	defer t.journal.lock.Release()
-	go d.watchStopAnnotation(drillCtx, fail, tape)
-	go d.pulse(drillCtx, fail)
+	go d.watchStopAnnotation(drillCtx, fail, rec)
+	go d.monitorConnection(drillCtx, fail)
 	endErr := d.moves(drillCtx, t, p)
 	if ctx.Err() != nil && errors.Is(endErr, context.Cause(ctx)) {
 		endErr = stopped("%v", context.Cause(ctx))
 	}
 	switch {
 	case IsStop(endErr):
-		tape.Fault(recording.FaultStop, endErr.Error())
-		d.Say("stopping: %v", endErr)
+		rec.RecordFault(recording.FaultStop, endErr.Error())
+		d.Logf("stopping: %v", endErr)
 	case endErr != nil:
-		tape.Fault("drill", endErr.Error())
-		d.Say("ended: %v", endErr)
+		rec.RecordFault("drill", endErr.Error())
+		d.Logf("ended: %v", endErr)
 	}
 	var leftErr error
 	out.Restored, leftErr = d.restore(context.WithoutCancel(ctx), t)
-	if err := tape.Close(ctx); err != nil {
+	if err := rec.Close(ctx); err != nil {
 		return out, errors.Join(endErr, leftErr, err)
 	}
-	out.Run, err = d.Judge(out.Dir, tape, d.Name)
-	if errors.Is(err, infer.ErrNothing) {
+	out.Run, err = d.Judge(out.Dir, rec, d.Name)
+	if errors.Is(err, infer.ErrNoMoves) {
 		err = nil
 	}
 	return out, errors.Join(endErr, leftErr, err)
@@ -100,8 +100,8 @@ func (d *Drill) Play(ctx context.Context, hash string) (out Result, err error) {
 
 // prepare verifies the plan's hash and the RBAC permissions, and locks the undo journal. The caller
 // must release the lock.
-func (d *Drill) prepare(ctx context.Context, tape *livewatch.Tape, id, hash string) (*target, *Plan, error) {
-	t, err := d.target(tape, writesOf(d.Namespace, d.Name, d.Script))
+func (d *Drill) prepare(ctx context.Context, rec *livewatch.NamespaceRecorder, id, hash string) (*target, *Plan, error) {
+	t, err := d.target(rec, writesOf(d.Namespace, d.Name, d.Script))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -112,21 +112,21 @@ func (d *Drill) prepare(ctx context.Context, tape *livewatch.Tape, id, hash stri
 	if p.Hash() != hash {
 		return nil, nil, trust.Refuse("the plan has the hash %s, not %s: look at `reckon plan` again", p.Hash(), hash)
 	}
-	missing, err := d.Access.Missing(ctx, Rights(d.Namespace, d.Name, d.Script))
+	missing, err := d.Access.MissingPermissions(ctx, RequiredPermissions(d.Namespace, d.Name, d.Script))
 	if err != nil {
 		return nil, nil, err
 	}
 	if len(missing) > 0 {
-		return nil, nil, d.Access.Lacks(missing)
+		return nil, nil, d.Access.PermissionError(missing)
 	}
 	if t.original, err = t.get(ctx); err != nil {
 		return nil, nil, err
 	}
 	t.id = id
 	t.journal = &Journal{
-		Cluster: d.Access.UID, Context: d.Access.Context, Namespace: d.Namespace, Name: d.Name, UID: string(t.original.GetUID()), Version: d.Version, Hash: now.Wanted,
+		Cluster: d.Access.UID, Context: d.Access.Context, Namespace: d.Namespace, Name: d.Name, UID: string(t.original.GetUID()), Version: d.Version, Hash: now.Desired,
 	}
-	if err := t.journal.begin(d.Journals); err != nil {
+	if err := t.journal.begin(d.JournalDir); err != nil {
 		return nil, nil, trust.Refuse("%s/%s: %v", d.Namespace, d.Name, err)
 	}
 	return t, p, nil
@@ -134,17 +134,17 @@ func (d *Drill) prepare(ctx context.Context, tape *livewatch.Tape, id, hash stri
 
 // moves runs the steps of the plan in order.
 func (d *Drill) moves(ctx context.Context, t *target, p *Plan) error {
-	d.Say("running plan %s: about %s, plus pod start-up", p.Hash(), p.Duration())
-	w := &warden{drill: d, target: t}
-	for i, leg := range d.Script.Legs() {
-		if err := d.startStep(ctx, w, leg.Move, p.Moves[i].Title(i), p.Moves[i].Duration()); err != nil {
+	d.Logf("running plan %s: about %s, plus pod start-up", p.Hash(), p.Duration())
+	w := &supervisor{drill: d, target: t}
+	for i, phase := range d.Script.Phases() {
+		if err := d.startStep(ctx, w, phase.Move, p.Moves[i].Title(i), p.Moves[i].Duration()); err != nil {
 			return err
 		}
-		if leg.Hurried {
+		if phase.SkipWait {
 			continue
 		}
-		err := t.follow(ctx, func(now *infer.Standing, r *infer.Reader, steady time.Duration) (bool, error) {
-			return t.settled(now, steady, leg.Until), w.look(now, r)
+		err := t.follow(ctx, func(now *infer.RolloutState, r *infer.MoveDetector, steady time.Duration) (bool, error) {
+			return t.settled(now, steady, phase.Until), w.check(now, r)
 		})
 		if err != nil {
 			return err
@@ -154,10 +154,10 @@ func (d *Drill) moves(ctx context.Context, t *target, p *Plan) error {
 }
 
 // startStep announces a move and makes it, or waits until the user has made it.
-func (d *Drill) startStep(ctx context.Context, w *warden, m rollout.Move, title string, expected time.Duration) error {
+func (d *Drill) startStep(ctx context.Context, w *supervisor, m rollout.ScriptMove, title string, expected time.Duration) error {
 	if m.By != "" {
-		d.Say("%s: waiting for you to %s", title, instruction(m))
-		return w.others(ctx, m)
+		d.Logf("%s: waiting for you to %s", title, instruction(m))
+		return w.awaitExternalMove(ctx, m)
 	}
 	if skippedWhenIdle(m) {
 		idle, err := w.target.isIdle(ctx)
@@ -165,11 +165,11 @@ func (d *Drill) startStep(ctx context.Context, w *warden, m rollout.Move, title 
 			return fmt.Errorf("%s: %w", title, cause(ctx, err))
 		}
 		if idle {
-			d.Say("%s (skipped: no update is in progress)", title)
+			d.Logf("%s (skipped: no update is in progress)", title)
 			return nil
 		}
 	}
-	d.Say("%s (about %s)", title, max(expected, time.Second))
+	d.Logf("%s (about %s)", title, max(expected, time.Second))
 	if m.Wait != nil {
 		return d.sleep(ctx, m.Wait.Std())
 	}
@@ -196,54 +196,54 @@ func (d *Drill) sleep(ctx context.Context, long time.Duration) error {
 }
 
 // supervisor watches for changes by other clients and for exceeded guards.
-type warden struct {
+type supervisor struct {
 	drill  *Drill
 	target *target
 	// known is the number of actions already processed.
 	known int
 	// awaited is the move that the user must make, and arrived is true once it was observed.
-	awaited *rollout.Move
-	came    bool
+	awaited *rollout.ScriptMove
+	arrived bool
 }
 
 // awaitExternalMove waits until the user or Git makes the move.
-func (w *warden) others(ctx context.Context, m rollout.Move) error {
+func (w *supervisor) awaitExternalMove(ctx context.Context, m rollout.ScriptMove) error {
 	m.By = ""
-	w.awaited, w.came = &m, false
+	w.awaited, w.arrived = &m, false
 	defer func() { w.awaited = nil }()
-	return w.target.follow(ctx, func(now *infer.Standing, r *infer.Reader, _ time.Duration) (bool, error) {
-		err := w.look(now, r)
-		return w.came, err
+	return w.target.follow(ctx, func(now *infer.RolloutState, r *infer.MoveDetector, _ time.Duration) (bool, error) {
+		err := w.check(now, r)
+		return w.arrived, err
 	})
 }
 
 // hpaFieldManager is the field manager of a HorizontalPodAutoscaler's writes.
-const autoscalerWrites = "kube-controller-manager"
+const hpaFieldManager = "kube-controller-manager"
 
 // check returns an error if another client changed the Rollout unexpectedly, or if a guard is
 // exceeded and the gate is set to abort.
-func (w *warden) look(now *infer.Standing, r *infer.Reader) error {
-	acts := r.Acts()
-	for ; w.known < len(acts) && acts[w.known].Known(); w.known++ {
+func (w *supervisor) check(now *infer.RolloutState, r *infer.MoveDetector) error {
+	acts := r.Moves()
+	for ; w.known < len(acts) && acts[w.known].IsResolved(); w.known++ {
 		a := acts[w.known]
 		switch {
-		case w.target.wrote.has(a.RV) || a.By == trust.Writer:
-		case a.Move.Scale != nil && a.By == autoscalerWrites:
-			w.drill.Say("%s", a)
+		case w.target.wrote.has(a.RV) || a.By == trust.FieldManager:
+		case a.Move.Scale != nil && a.By == hpaFieldManager:
+			w.drill.Logf("%s", a)
 		case w.awaited != nil && w.matches(a):
-			w.drill.Say("observed: %s", a)
-			w.came = true
+			w.drill.Logf("observed: %s", a)
+			w.arrived = true
 		default:
 			return fmt.Errorf("%w: %s", errInterference, a)
 		}
 	}
-	if why := r.Cut(); why != "" {
+	if why := r.StopReason(); why != "" {
 		return fmt.Errorf("%w: %s", errInterference, why)
 	}
 	if !w.drill.Gate.Abort {
 		return nil
 	}
-	for _, g := range now.Params.Now(now.Rules, w.drill.Guards) {
+	for _, g := range now.Params.CurrentGuards(now.Rules, w.drill.Guards) {
 		if *g.Expected > g.Limit {
 			return stopped("guard %s is broken: %g, the limit is %g", g.ID, *g.Expected, g.Limit)
 		}
@@ -256,32 +256,32 @@ var errInterference = errors.New("somebody else changed what the drill holds")
 
 // matches reports whether a is the awaited move. Any change of the steps matches, but a replica
 // count or revision in the script must be equal.
-func (w *warden) matches(a infer.Act) bool {
+func (w *supervisor) matches(a infer.ObservedMove) bool {
 	switch want := *w.awaited; {
-	case want.Steps != nil || want.Word == rollout.DropWeight:
+	case want.Steps != nil || want.Keyword == rollout.MoveDropLastWeight:
 		return a.Move.Steps != nil
 	case want.Scale != nil:
 		return a.Move.Scale != nil && *a.Move.Scale == *want.Scale
-	case want.Word == rollout.Update: // Git may apply an older template
-		return a.Move.Word == rollout.Update || a.Move.Word == rollout.RollBack
+	case want.Keyword == rollout.MoveUpdate: // Git may apply an older template
+		return a.Move.Keyword == rollout.MoveUpdate || a.Move.Keyword == rollout.MoveRollBack
 	default:
-		return a.Move.Word == want.Word && (want.Revision == 0 || a.Move.Revision == want.Revision)
+		return a.Move.Keyword == want.Keyword && (want.Revision == 0 || a.Move.Revision == want.Revision)
 	}
 }
 
 // watchStopAnnotation stops the drill as soon as the annotation is set.
-func (d *Drill) watchStopAnnotation(ctx context.Context, fail context.CancelCauseFunc, tape *livewatch.Tape) {
+func (d *Drill) watchStopAnnotation(ctx context.Context, fail context.CancelCauseFunc, rec *livewatch.NamespaceRecorder) {
 	var why string
-	_, err := tape.Wait(ctx, runner.Rollouts, d.Namespace, func(s recorder.State) bool {
+	_, err := rec.Wait(ctx, runner.Rollouts, d.Namespace, func(s recorder.ObjectState) bool {
 		var v struct {
 			Metadata struct{ Annotations map[string]string }
 		}
 		if s.Name != d.Name || json.Unmarshal(s.Body, &v) != nil {
 			return false
 		}
-		text, pulled := v.Metadata.Annotations[StopAnnotation]
+		text, annotated := v.Metadata.Annotations[StopAnnotation]
 		why = text
-		return pulled
+		return annotated
 	})
 	if err == nil {
 		fail(stopped("the annotation %s was set: %s", StopAnnotation, why))
@@ -290,23 +290,23 @@ func (d *Drill) watchStopAnnotation(ctx context.Context, fail context.CancelCaus
 
 // How often the API server is probed, and how long it may be unreachable.
 const (
-	pulse = 5 * time.Second
-	lost  = 30 * time.Second
+	heartbeatInterval = 5 * time.Second
+	heartbeatTimeout  = 30 * time.Second
 )
 
 // monitorConnection ends the drill if the cluster becomes unreachable.
-func (d *Drill) pulse(ctx context.Context, fail context.CancelCauseFunc) {
-	kube, err := clientset.NewForConfig(trust.WithResponseTimeout(d.Access.Config(), pulse))
+func (d *Drill) monitorConnection(ctx context.Context, fail context.CancelCauseFunc) {
+	kube, err := clientset.NewForConfig(trust.WithResponseTimeout(d.Access.Config(), heartbeatInterval))
 	if err != nil {
 		fail(err)
 		return
 	}
-	for last := d.Clock.Now(); d.sleep(ctx, pulse) == nil; {
+	for last := d.Clock.Now(); d.sleep(ctx, heartbeatInterval) == nil; {
 		_, err := kube.CoreV1().RESTClient().Get().AbsPath("/version").DoRaw(ctx)
 		if err == nil {
 			last = d.Clock.Now()
-		} else if d.Clock.Since(last) > lost {
-			fail(&EndedError{Why: fmt.Sprintf("%s does not answer any more: %v", d.Access.Context, err)})
+		} else if d.Clock.Since(last) > heartbeatTimeout {
+			fail(&EndedError{Reason: fmt.Sprintf("%s does not answer any more: %v", d.Access.Context, err)})
 			return
 		}
 	}

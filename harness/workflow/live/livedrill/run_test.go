@@ -18,7 +18,7 @@ import (
 // template is then an older one, here from an earlier drill.
 func TestRemovingATemplateFieldIsNotTakenForReckonsWrite(t *testing.T) {
 	t.Parallel()
-	r := infer.NewReader("shop", "checkout")
+	r := infer.NewMoveDetector("shop", "checkout")
 	for i, s := range []struct {
 		generation        int
 		annotations, hash string
@@ -26,25 +26,25 @@ func TestRemovingATemplateFieldIsNotTakenForReckonsWrite(t *testing.T) {
 		body := fmt.Sprintf(`{"metadata":{"generation":%d,"managedFields":[
 			{"manager":%q,"time":"2026-01-01T00:00:00Z","fieldsV1":{"f:spec":{"f:template":{}}}}]},
 			"spec":{"template":{"metadata":{"annotations":%s}}},"status":{"stableRS":"b","currentPodHash":%q,"phase":"Healthy"}}`,
-			s.generation, trust.Writer, s.annotations, s.hash)
+			s.generation, trust.FieldManager, s.annotations, s.hash)
 		state := recording.Object{Resource: runner.Rollouts, Namespace: "shop", Name: "checkout", RV: uint64(i + 1), Body: json.RawMessage(body)}
-		if err := r.See(0, state); err != nil {
+		if err := r.Observe(0, state); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for name, c := range map[string]struct {
-		awaited *rollout.Move
+		awaited *rollout.ScriptMove
 		wrote   []uint64
 		want    error
 	}{
-		"awaited":           {awaited: &rollout.Move{Word: rollout.Update}},
+		"awaited":           {awaited: &rollout.ScriptMove{Keyword: rollout.MoveUpdate}},
 		"by another client": {want: errInterference},
 		"by this drill":     {wrote: []uint64{2}},
 	} {
-		d := &Drill{Run: livewatch.Run{Say: func(string, ...any) {}}}
-		w := &warden{drill: d, target: &target{wrote: &versions{all: c.wrote}}, awaited: c.awaited}
-		if err := w.look(nil, r); !errors.Is(err, c.want) || w.came != (c.awaited != nil) {
-			t.Errorf("%s: error %v, observed %t", name, err, w.came)
+		d := &Drill{Run: livewatch.Run{Logf: func(string, ...any) {}}}
+		w := &supervisor{drill: d, target: &target{wrote: &writtenVersions{all: c.wrote}}, awaited: c.awaited}
+		if err := w.check(nil, r); !errors.Is(err, c.want) || w.arrived != (c.awaited != nil) {
+			t.Errorf("%s: error %v, observed %t", name, err, w.arrived)
 		}
 	}
 }
@@ -52,7 +52,7 @@ func TestRemovingATemplateFieldIsNotTakenForReckonsWrite(t *testing.T) {
 func TestStepTitleShowsUntilAsAMinimum(t *testing.T) {
 	t.Parallel()
 	const want = "7: roll back until the weight is at least 5"
-	if got := (Step{Move: "roll back", Until: new(5)}).Title(6); got != want {
+	if got := (PlanStep{Move: "roll back", Until: new(5)}).Title(6); got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 }

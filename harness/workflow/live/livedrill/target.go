@@ -34,15 +34,15 @@ import (
 // target is the user's Rollout that a drill modifies.
 type target struct {
 	livewatch.Run
-	name    string
-	client  client.Client
-	tape    *livewatch.Tape
-	live    *infer.Live
-	journal *Journal
+	name     string
+	client   client.Client
+	recorder *livewatch.NamespaceRecorder
+	live     *infer.LiveTracker
+	journal  *Journal
 	// original is the Rollout before the drill. It is nil when restoring from a journal alone.
 	original *unstructured.Unstructured
 	// wrote holds the resourceVersions that the drill's writes produced.
-	wrote *versions
+	wrote *writtenVersions
 	// id makes this drill's pod templates unique.
 	id string
 	n  int
@@ -60,31 +60,31 @@ func writesTo(namespace, name string, resources ...string) []trust.Write {
 }
 
 // writtenVersions is a set of resourceVersions that is safe for concurrent use.
-type versions struct {
+type writtenVersions struct {
 	mu  sync.Mutex
 	all []uint64
 }
 
-func (v *versions) has(rv uint64) bool {
+func (v *writtenVersions) has(rv uint64) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	return slices.Contains(v.all, rv)
 }
 
 // last returns the highest version, or 0 if there is none.
-func (v *versions) last() uint64 {
+func (v *writtenVersions) last() uint64 {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	return slices.Max(append([]uint64{0}, v.all...))
 }
 
 // versionTransport collects the resourceVersion of every successful patch.
-type noting struct {
+type versionTransport struct {
 	http.RoundTripper
-	*versions
+	*writtenVersions
 }
 
-func (n noting) RoundTrip(req *http.Request) (*http.Response, error) {
+func (n versionTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := n.RoundTripper.RoundTrip(req)
 	if err != nil || req.Method != http.MethodPatch || resp.StatusCode != http.StatusOK {
 		return resp, err
@@ -106,10 +106,10 @@ func (n noting) RoundTrip(req *http.Request) (*http.Response, error) {
 }
 
 // newClient returns a client that allows only the given writes and records them.
-func newClient(site livewatch.Site, tape *livewatch.Tape, wrote *versions, writes []trust.Write) (client.Client, error) {
+func newClient(site livewatch.Site, rec *livewatch.NamespaceRecorder, wrote *writtenVersions, writes []trust.Write) (client.Client, error) {
 	config := site.Access.Config(writes...)
-	config.Wrap(tape.RecordCalls)
-	config.Wrap(func(base http.RoundTripper) http.RoundTripper { return noting{base, wrote} })
+	config.Wrap(rec.RecordCalls)
+	config.Wrap(func(base http.RoundTripper) http.RoundTripper { return versionTransport{base, wrote} })
 	return engine.NewClient(config)
 }
 
@@ -129,25 +129,25 @@ func (t *target) isIdle(ctx context.Context) (bool, error) {
 }
 
 // make applies a move and returns once the API server has accepted it.
-func (t *target) make(ctx context.Context, m rollout.Move) error {
-	r, err := reachOf(m)
+func (t *target) make(ctx context.Context, m rollout.ScriptMove) error {
+	r, err := scopeOf(m)
 	switch {
 	case err != nil || r.resource == "":
 		return err
 	case r.field == nil:
-		return t.command(ctx, m.Word)
+		return t.command(ctx, m.Keyword)
 	}
 	return t.change(ctx, r.field, func(o *unstructured.Unstructured) (any, error) { return t.value(ctx, m, o) })
 }
 
 // value returns the value that a move writes to its field.
-func (t *target) value(ctx context.Context, m rollout.Move, o *unstructured.Unstructured) (any, error) {
+func (t *target) value(ctx context.Context, m rollout.ScriptMove, o *unstructured.Unstructured) (any, error) {
 	template, _, _ := unstructured.NestedMap(o.Object, templateField...)
 	switch {
-	case m.Word == rollout.Update:
+	case m.Keyword == rollout.MoveUpdate:
 		t.n++
 		return updated(template, t.id+"-"+strconv.Itoa(t.n)), nil
-	case m.Word == rollout.RollBack:
+	case m.Keyword == rollout.MoveRollBack:
 		return t.revision(ctx, o, m.Revision)
 	case m.Scale != nil:
 		return int64(*m.Scale), nil
@@ -187,12 +187,12 @@ func (t *target) revision(ctx context.Context, o *unstructured.Unstructured, rev
 }
 
 // conflictError reports that another client overwrote a field that the drill changed.
-type errForeign struct{ what string }
+type conflictError struct{ what string }
 
-func (e *errForeign) Error() string { return e.what }
+func (e *conflictError) Error() string { return e.what }
 
 // maxWriteAttempts limits the retries of a write that races with another client.
-const tries = 5
+const maxWriteAttempts = 5
 
 // change journals and writes a field of the spec. The patch tests metadata.generation to detect
 // concurrent changes.
@@ -203,17 +203,17 @@ func (t *target) change(ctx context.Context, field []string, value func(*unstruc
 			return err
 		}
 		now, _, _ := unstructured.NestedFieldNoCopy(o.Object, field...)
-		if i := t.journal.field(field); i >= 0 && t.journal.Fields[i].whose(now) == theirs {
-			return &errForeign{fmt.Sprintf("%s was changed by somebody else", pointer(field))}
+		if i := t.journal.field(field); i >= 0 && t.journal.Fields[i].ownerOf(now) == ownerOther {
+			return &conflictError{fmt.Sprintf("%s was changed by somebody else", pointer(field))}
 		}
 		next, err := value(o)
 		if err != nil {
 			return err
 		}
-		if err := t.journal.note(field, now, next); err != nil {
+		if err := t.journal.recordWrite(field, now, next); err != nil {
 			return err
 		}
-		if err = t.patch(ctx, o, field, next); !apierrors.IsInvalid(err) || try == tries {
+		if err = t.patch(ctx, o, field, next); !apierrors.IsInvalid(err) || try == maxWriteAttempts {
 			return err
 		}
 	}
@@ -243,43 +243,43 @@ func (t *target) command(ctx context.Context, word string) error {
 	if err := t.client.Get(ctx, client.ObjectKey{Namespace: t.Namespace, Name: t.name}, ro); err != nil {
 		return err
 	}
-	c := argorollouts.CommandsOf(t.client, t.Version)
+	c := argorollouts.NewCommands(t.client, t.Version)
 	return map[string]func(context.Context, *v1alpha1.Rollout) error{
-		rollout.Promote: c.Promote, rollout.PromoteFull: c.PromoteFull, rollout.SkipStep: c.SkipStep, rollout.SkipAll: c.SkipAllSteps,
-		rollout.Abort: c.Abort, rollout.Retry: c.Retry,
+		rollout.MovePromote: c.Promote, rollout.MovePromoteFull: c.PromoteFull, rollout.MoveSkipStep: c.SkipStep, rollout.MoveSkipAll: c.SkipAllSteps,
+		rollout.MoveAbort: c.Abort, rollout.MoveRetry: c.Retry,
 	}[word](ctx, ro)
 }
 
 // currentState returns the Rollout's state as inferred from the recording so far.
-func (t *target) standing() (*infer.Standing, *infer.Reader, error) {
-	r, err := t.live.Reader()
+func (t *target) currentState() (*infer.RolloutState, *infer.MoveDetector, error) {
+	r, err := t.live.Replay()
 	if err != nil {
 		return nil, nil, err
 	}
-	s, err := r.Standing(t.Version, t.tape.Base(), t.tape.Now())
+	s, err := r.StateAt(t.Version, t.recorder.Base(), t.recorder.Now())
 	return s, r, err
 }
 
 // How often the Rollout is polled, and how long it must be unchanged to count as idle.
 const (
-	look  = 250 * time.Millisecond
-	still = 1500 * time.Millisecond
+	pollInterval = 250 * time.Millisecond
+	settleTime   = 1500 * time.Millisecond
 )
 
 // follow polls the Rollout and calls each until it returns true or an error.
-func (t *target) follow(ctx context.Context, each func(now *infer.Standing, r *infer.Reader, calm time.Duration) (done bool, err error)) error {
-	tick := t.Clock.NewTicker(look)
+func (t *target) follow(ctx context.Context, each func(now *infer.RolloutState, r *infer.MoveDetector, unchangedFor time.Duration) (done bool, err error)) error {
+	tick := t.Clock.NewTicker(pollInterval)
 	defer tick.Stop()
-	states, since := -1, t.tape.Now()
+	states, since := -1, t.recorder.Now()
 	for {
 		if n := t.live.Len(); n != states {
-			states, since = n, t.tape.Now()
+			states, since = n, t.recorder.Now()
 		}
-		now, r, err := t.standing()
+		now, r, err := t.currentState()
 		if err != nil {
 			return err
 		}
-		if done, err := each(now, r, t.tape.Now()-since); done || err != nil {
+		if done, err := each(now, r, t.recorder.Now()-since); done || err != nil {
 			return err
 		}
 		select {
@@ -292,6 +292,6 @@ func (t *target) follow(ctx context.Context, each func(now *infer.Standing, r *i
 
 // settled reports whether the drill's last write was observed and the Rollout is idle or, if until
 // is set, has reached that canary weight.
-func (t *target) settled(now *infer.Standing, calm time.Duration, until *int) bool {
-	return now.RV >= t.wrote.last() && (now.Rest && calm >= still || until != nil && now.Answered && now.Weight >= *until)
+func (t *target) settled(now *infer.RolloutState, unchangedFor time.Duration, until *int) bool {
+	return now.RV >= t.wrote.last() && (now.Idle && unchangedFor >= settleTime || until != nil && now.SpecObserved && now.Weight >= *until)
 }

@@ -25,7 +25,7 @@ type Controller struct{ Namespace, Name, Version string }
 var ErrNoVersion = errors.New("cannot determine the version of Argo Rollouts")
 
 // FindController looks for Argo Rollouts among the Deployments of the trusted namespaces.
-func (s Site) Find(ctx context.Context) (*Controller, error) {
+func (s Site) FindController(ctx context.Context) (*Controller, error) {
 	kube, err := clientset.NewForConfig(s.Access.Config())
 	if err != nil {
 		return nil, err
@@ -67,11 +67,11 @@ func (s Site) explainNoDeployment() string {
 
 // ControllerPermissions returns the permissions that FindController needs if Argo Rollouts runs
 // outside the site's namespace. The namespace may be empty.
-func (s Site) ControllerRights(namespace string) []trust.Right {
+func (s Site) ControllerPermissions(namespace string) []trust.Permission {
 	if namespace == "" || namespace == s.Namespace {
 		return nil
 	}
-	return []trust.Right{needed{deployments, namespace, true}.right()}
+	return []trust.Permission{watchedResource{deployments, namespace, true}.permission()}
 }
 
 const (

@@ -20,10 +20,10 @@ const (
 )
 
 // NamespaceRecorder records a namespace. Start it before the first change.
-type Tape struct {
+type NamespaceRecorder struct {
 	*recorder.Recorder
 	// Skipped maps each resource that is not recorded to the reason.
-	Unseen map[string]string
+	Skipped map[string]string
 	// Kubernetes is the server's version.
 	Kubernetes string
 
@@ -36,17 +36,17 @@ type Tape struct {
 
 // Record starts recording to the file at path. Recording continues after ctx ends, so the caller
 // must call Close. onFault is called if writing fails.
-func (s Site) Record(ctx context.Context, path string, onFault func(error)) (*Tape, error) {
-	chosen, unseen, err := s.choose(ctx)
+func (s Site) Record(ctx context.Context, path string, onFault func(error)) (*NamespaceRecorder, error) {
+	chosen, unseen, err := s.recordableResources(ctx)
 	if err != nil {
 		return nil, err
 	}
-	server, err := s.ask(ctx)
+	server, err := s.queryServer(ctx)
 	if err != nil {
 		return nil, err
 	}
 	begun := s.Clock.Now()
-	t := &Tape{Unseen: unseen, Kubernetes: server.version, path: path, base: begun.Add(server.ahead).Round(0)}
+	t := &NamespaceRecorder{Skipped: unseen, Kubernetes: server.version, path: path, base: begun.Add(server.clockOffset).Round(0)}
 	for _, r := range chosen {
 		t.names = append(t.names, r.Name())
 	}
@@ -73,15 +73,15 @@ func (s Site) Record(ctx context.Context, path string, onFault func(error)) (*Ta
 }
 
 // Follow tracks a Rollout from its current state until the recorder is closed.
-func (t *Tape) Follow(namespace, name string) *infer.Live {
-	live := &infer.Live{Namespace: namespace, Name: name}
+func (t *NamespaceRecorder) Follow(namespace, name string) *infer.LiveTracker {
+	live := &infer.LiveTracker{Namespace: namespace, Name: name}
 	for _, resource := range t.names {
 		for _, s := range t.Objects(resource, namespace) {
-			live.Put(s.At, s.Object)
+			live.Add(s.At, s.Object)
 		}
 		go func() {
-			_, _ = t.Wait(context.Background(), resource, namespace, func(s recorder.State) bool { // runs until the recorder stops
-				live.Put(s.At, s.Object)
+			_, _ = t.Wait(context.Background(), resource, namespace, func(s recorder.ObjectState) bool { // runs until the recorder stops
+				live.Add(s.At, s.Object)
 				return false
 			})
 		}()
@@ -90,10 +90,10 @@ func (t *Tape) Follow(namespace, name string) *infer.Live {
 }
 
 // Base returns the server's wall time at the start of the recording.
-func (t *Tape) Base() time.Time { return t.base }
+func (t *NamespaceRecorder) Base() time.Time { return t.base }
 
 // Close catches up with the server, if it is reachable, and finishes the recording.
-func (t *Tape) Close(ctx context.Context) error {
+func (t *NamespaceRecorder) Close(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopLimit)
 	defer cancel()
 	_ = t.Sync(ctx) // a failure is recorded as a gap
@@ -101,4 +101,4 @@ func (t *Tape) Close(ctx context.Context) error {
 }
 
 // open opens the recording for reading.
-func (t *Tape) open() (io.ReadCloser, error) { return os.Open(t.path) }
+func (t *NamespaceRecorder) open() (io.ReadCloser, error) { return os.Open(t.path) }

@@ -30,11 +30,11 @@ type Site struct {
 }
 
 // watchedResource is a resource to record in a namespace.
-type needed struct {
+type watchedResource struct {
 	schema.GroupVersionResource
 	namespace string
 	// required is true if nothing can be judged without the resource.
-	must bool
+	required bool
 }
 
 var (
@@ -45,8 +45,8 @@ var (
 
 // resources lists the resources that describe Rollouts and, if an upgrade is watched, their
 // controller.
-func (s Site) needs() []needed {
-	out := []needed{{v1alpha1.RolloutGVR, s.Namespace, true}, {replicaSets, s.Namespace, true}}
+func (s Site) resources() []watchedResource {
+	out := []watchedResource{{v1alpha1.RolloutGVR, s.Namespace, true}, {replicaSets, s.Namespace, true}}
 	for _, gvr := range []schema.GroupVersionResource{
 		deployments,
 		{Version: "v1", Resource: "services"},
@@ -54,12 +54,12 @@ func (s Site) needs() []needed {
 		{Group: "networking.istio.io", Version: "v1alpha3", Resource: "destinationrules"},
 		{Group: "argoproj.io", Version: "v1alpha1", Resource: "analysisruns"},
 	} {
-		out = append(out, needed{gvr, s.Namespace, false})
+		out = append(out, watchedResource{gvr, s.Namespace, false})
 	}
 	if s.Controller != nil {
-		out = append(out, needed{pods, s.Namespace, true})
+		out = append(out, watchedResource{pods, s.Namespace, true})
 		if s.Controller.Namespace != s.Namespace {
-			out = append(out, needed{deployments, s.Controller.Namespace, true})
+			out = append(out, watchedResource{deployments, s.Controller.Namespace, true})
 		}
 	}
 	return out
@@ -67,51 +67,51 @@ func (s Site) needs() []needed {
 
 var reading = []string{"get", "list", "watch"}
 
-func (n needed) right() trust.Right {
-	return trust.Right{Namespace: n.namespace, Resource: n.GroupResource().String(), Verbs: reading}
+func (n watchedResource) permission() trust.Permission {
+	return trust.Permission{Namespace: n.namespace, Resource: n.GroupResource().String(), Verbs: reading}
 }
 
 // Permissions returns the RBAC permissions needed to watch the site.
-func (s Site) Rights() []trust.Right {
-	var out []trust.Right
-	for _, n := range s.needs() {
-		out = append(out, n.right())
+func (s Site) Permissions() []trust.Permission {
+	var out []trust.Permission
+	for _, n := range s.resources() {
+		out = append(out, n.permission())
 	}
 	return out
 }
 
 // optional returns resources that make results more exact, but that no command requires.
-func (s Site) optional() []needed {
+func (s Site) optional() []watchedResource {
 	if s.Controller != nil { // pods are required then
 		return nil
 	}
-	return []needed{{pods, s.Namespace, false}}
+	return []watchedResource{{pods, s.Namespace, false}}
 }
 
 // OptionalPermissions returns permissions that belong in a new Role, but may be missing from an old
 // one.
-func (s Site) OptionalRights() []trust.Right {
-	var out []trust.Right
+func (s Site) OptionalPermissions() []trust.Permission {
+	var out []trust.Permission
 	for _, n := range s.optional() {
-		out = append(out, n.right())
+		out = append(out, n.permission())
 	}
 	return out
 }
 
 // recordableResources returns the resources that can be recorded, and the reason for skipping each
 // of the others.
-func (s Site) choose(ctx context.Context) ([]recorder.Resource, map[string]string, error) {
-	lacks, err := s.Access.Missing(ctx, append(s.Rights(), s.OptionalRights()...))
+func (s Site) recordableResources(ctx context.Context) ([]recorder.Resource, map[string]string, error) {
+	missing, err := s.Access.MissingPermissions(ctx, append(s.Permissions(), s.OptionalPermissions()...))
 	if err != nil {
 		return nil, nil, err
 	}
-	lacking := func(n needed) bool {
-		return slices.ContainsFunc(lacks, func(r trust.Right) bool {
+	isMissing := func(n watchedResource) bool {
+		return slices.ContainsFunc(missing, func(r trust.Permission) bool {
 			return r.Resource == n.GroupResource().String() && r.Namespace == n.namespace
 		})
 	}
-	if slices.ContainsFunc(s.needs(), func(n needed) bool { return n.must && lacking(n) }) {
-		return nil, nil, s.Access.Lacks(lacks)
+	if slices.ContainsFunc(s.resources(), func(n watchedResource) bool { return n.required && isMissing(n) }) {
+		return nil, nil, s.Access.PermissionError(missing)
 	}
 	kube, err := clientset.NewForConfig(s.Access.Config())
 	if err != nil {
@@ -119,23 +119,23 @@ func (s Site) choose(ctx context.Context) ([]recorder.Resource, map[string]strin
 	}
 	var out []recorder.Resource
 	unseen := map[string]string{}
-	for _, n := range append(s.needs(), s.optional()...) {
+	for _, n := range append(s.resources(), s.optional()...) {
 		name := n.GroupResource().String()
 		served, err := kube.Discovery().ServerResourcesForGroupVersion(n.GroupVersion().String())
 		there := err == nil && slices.ContainsFunc(served.APIResources, func(r metav1.APIResource) bool { return r.Name == n.Resource })
 		switch {
 		case err != nil && !apierrors.IsNotFound(err):
 			return nil, nil, fmt.Errorf("asking %s what it serves: %w", s.Access.Context, err)
-		case !there && n.must:
+		case !there && n.required:
 			return nil, nil, fmt.Errorf("%s has no %s: Argo Rollouts is not installed there", s.Access.Context, name)
 		case !there:
 			unseen[name] = "the cluster has no " + name
-		case lacking(n):
+		case isMissing(n):
 			unseen[name] = "we have no right to watch " + name
 		default:
 			r := recorder.Resource{GVR: n.GroupVersionResource, Namespace: n.namespace}
 			if n.Resource != "pods" {
-				r.Trim = recorder.TrimForeign
+				r.Trim = recorder.TrimUserObject
 			}
 			out = append(out, r)
 		}
@@ -144,19 +144,19 @@ func (s Site) choose(ctx context.Context) ([]recorder.Resource, map[string]strin
 }
 
 // serverInfo holds an API server's version and clock offset.
-type server struct {
+type serverInfo struct {
 	version string
 	// clockOffset is the server's time minus the local time. It is 0 if it is too small to measure.
-	ahead time.Duration
+	clockOffset time.Duration
 }
 
 // dateTransport saves the Date header of each response.
-type dated struct {
+type dateTransport struct {
 	http.RoundTripper
 	at *time.Time
 }
 
-func (d dated) RoundTrip(req *http.Request) (*http.Response, error) {
+func (d dateTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := d.RoundTripper.RoundTrip(req)
 	if err == nil {
 		*d.at, _ = http.ParseTime(resp.Header.Get("Date")) // on error, assume no offset
@@ -166,22 +166,22 @@ func (d dated) RoundTrip(req *http.Request) (*http.Response, error) {
 
 // queryServer returns the server's version and clock offset. Timestamps in objects use the server's
 // clock.
-func (s Site) ask(ctx context.Context) (server, error) {
+func (s Site) queryServer(ctx context.Context) (serverInfo, error) {
 	var at time.Time
 	config := s.Access.Config()
-	config.Wrap(func(base http.RoundTripper) http.RoundTripper { return dated{base, &at} })
+	config.Wrap(func(base http.RoundTripper) http.RoundTripper { return dateTransport{base, &at} })
 	kube, err := clientset.NewForConfig(config)
 	if err != nil {
-		return server{}, err
+		return serverInfo{}, err
 	}
 	version, err := kube.Discovery().ServerVersion()
 	if err != nil {
-		return server{}, fmt.Errorf("asking %s for its version: %w", s.Access.Context, err)
+		return serverInfo{}, fmt.Errorf("asking %s for its version: %w", s.Access.Context, err)
 	}
-	out := server{version: version.GitVersion}
+	out := serverInfo{version: version.GitVersion}
 	const exact = 2 * time.Second // the Date header has whole seconds
 	if ahead := at.Sub(s.Clock.Now()); !at.IsZero() && ahead.Abs() >= exact {
-		out.ahead = ahead
+		out.clockOffset = ahead
 	}
 	return out, ctx.Err()
 }

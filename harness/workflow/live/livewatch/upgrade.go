@@ -21,12 +21,12 @@ import (
 )
 
 // PostUpgradeWindow is how long Rollouts are watched after the new controller becomes ready.
-const After = time.Minute
+const PostUpgradeWindow = time.Minute
 
 // WatchUpgrade records all Rollouts of the site while the user upgrades Argo Rollouts, and judges
 // the effect on them. If ctx ends before the new controller is ready, nothing is judged.
-func (r Run) Fleet(ctx context.Context) (dir engine.RunDir, out report.Run, err error) {
-	if dir, err = r.Dir(); err != nil {
+func (r Run) WatchUpgrade(ctx context.Context) (dir engine.RunDir, out report.RunData, err error) {
+	if dir, err = r.CreateDir(); err != nil {
 		return "", out, err
 	}
 	defer func() {
@@ -36,38 +36,38 @@ func (r Run) Fleet(ctx context.Context) (dir engine.RunDir, out report.Run, err 
 	}()
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	t, err := r.Record(ctx, Raw(dir), fail)
+	t, err := r.Record(ctx, RawRecordingPath(dir), fail)
 	if err != nil {
 		return dir, out, err
 	}
-	before, err := standing(t, r.Namespace)
+	before, err := listRollouts(t, r.Namespace)
 	if err != nil {
 		return dir, out, errors.Join(err, t.Close(ctx))
 	}
-	r.Say("watching %d Rollouts in %s on %s, under Argo Rollouts %s", len(before), r.Namespace, r.Access.Context, r.Version)
-	turn, err := r.replaced(ctx, t)
+	r.Logf("watching %d Rollouts in %s on %s, under Argo Rollouts %s", len(before), r.Namespace, r.Access.Context, r.Version)
+	turn, err := r.awaitUpgrade(ctx, t)
 	if err = errors.Join(err, t.Close(ctx)); err != nil {
 		return dir, out, err
 	}
-	params, err := upgradenoop.Standing(before, r.Version, turn.version)
+	params, err := upgradenoop.ParamsForLiveRollouts(before, r.Version, turn.version)
 	if err != nil {
 		return dir, out, err
 	}
 	err = r.record(dir, t, upgradenoop.Scenario{}.Name(), params, func(w *recording.Writer) error {
-		steps := params.Turns(int64(turn.begun), int64(turn.ready), int64(turn.end))
-		return infer.Tape(t.open).Copy(w, steps, func(*recording.Fact) (bool, error) { return true, nil })
+		steps := params.StepRecords(int64(turn.begun), int64(turn.ready), int64(turn.end))
+		return infer.RecordingSource(t.open).Copy(w, steps, func(*recording.Record) (bool, error) { return true, nil })
 	})
 	if err != nil {
 		return dir, out, err
 	}
-	if out, err = engine.Judge(dir, engine.Prediction); err != nil {
+	if out, err = engine.Judge(dir, engine.PredictFromHeader); err != nil {
 		return dir, out, err
 	}
 	return dir, out, errors.Join(engine.WriteReports(dir, out), dir.LinkLatest(), os.Remove(t.path))
 }
 
 // listRollouts returns the recorded Rollouts of a namespace. It fails if there are none.
-func standing(t *Tape, namespace string) ([]*unstructured.Unstructured, error) {
+func listRollouts(t *NamespaceRecorder, namespace string) ([]*unstructured.Unstructured, error) {
 	var all []*unstructured.Unstructured
 	for _, s := range t.Objects(runner.Rollouts, namespace) {
 		o := &unstructured.Unstructured{}
@@ -83,21 +83,21 @@ func standing(t *Tape, namespace string) ([]*unstructured.Unstructured, error) {
 }
 
 // upgradeTimes holds the new controller's version and the timeline of the upgrade.
-type turn struct {
+type upgradeTimes struct {
 	version           string
 	begun, ready, end time.Duration
 }
 
 // awaitUpgrade waits until another release is ready, and then for PostUpgradeWindow.
-func (r Run) replaced(ctx context.Context, t *Tape) (turn, error) {
-	out := turn{}
+func (r Run) awaitUpgrade(ctx context.Context, t *NamespaceRecorder) (upgradeTimes, error) {
+	out := upgradeTimes{}
 	await := func(ok func(*appsv1.Deployment) bool) (time.Duration, error) {
-		s, err := t.Wait(ctx, deployments.GroupResource().String(), r.Controller.Namespace, func(s recorder.State) bool {
+		s, err := t.Wait(ctx, deployments.GroupResource().String(), r.Controller.Namespace, func(s recorder.ObjectState) bool {
 			d := &appsv1.Deployment{}
 			return s.Name == r.Controller.Name && json.Unmarshal(s.Body, d) == nil && ok(d)
 		})
 		if err != nil && ctx.Err() != nil {
-			err = infer.ErrNothing
+			err = infer.ErrNoMoves
 		}
 		return s.At, err
 	}
@@ -109,14 +109,14 @@ func (r Run) replaced(ctx context.Context, t *Tape) (turn, error) {
 	if err != nil {
 		return out, err
 	}
-	r.Say("Argo Rollouts %s takes the place of %s", out.version, r.Version)
+	r.Logf("Argo Rollouts %s takes the place of %s", out.version, r.Version)
 	if out.ready, err = await(func(d *appsv1.Deployment) bool { return releaseOf(d) == out.version && ready(d) }); err != nil {
 		return out, err
 	}
-	r.Say("it is ready; what it does is watched for %s", After)
+	r.Logf("it is ready; what it does is watched for %s", PostUpgradeWindow)
 	select {
 	case <-ctx.Done():
-	case <-r.Clock.After(After):
+	case <-r.Clock.After(PostUpgradeWindow):
 	}
 	out.end = t.Now()
 	return out, nil

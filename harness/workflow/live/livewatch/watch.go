@@ -31,14 +31,14 @@ type Run struct {
 	// Version is the release of Argo Rollouts.
 	Version string
 	// ProductionReplicas is the replica count in production, or 0 if it is not set.
-	Production int
-	Guards     map[string]float64
-	Gate       judge.Gate
-	Results    string
+	ProductionReplicas int
+	Guards             map[string]float64
+	Gate               judge.Gate
+	Results            string
 	// ReckonVersion is written to the recording header.
-	Reckon string
+	ReckonVersion string
 	// Logf prints a progress message.
-	Say func(format string, args ...any)
+	Logf func(format string, args ...any)
 }
 
 // rawFile is the temporary recording of the whole namespace. Judge extracts the Rollout's part from
@@ -46,7 +46,7 @@ type Run struct {
 const rawFile = "witnessed.jsonl.zst"
 
 // CreateDir creates the run's directory.
-func (r Run) Dir() (engine.RunDir, error) {
+func (r Run) CreateDir() (engine.RunDir, error) {
 	cell := plan.Cell{
 		Name: r.Cell, Drill: r.Drill, Scenario: rollout.Scenario{}.Name(), Provider: cluster.Existing.Name, Guards: r.Guards, Gate: r.Gate, Repeat: 1,
 		Params: json.RawMessage("{}"), Versions: map[string]string{scenario.ArgoRollouts: r.Version},
@@ -55,34 +55,34 @@ func (r Run) Dir() (engine.RunDir, error) {
 }
 
 // RawRecordingPath returns the path of the temporary recording of the whole namespace.
-func Raw(dir engine.RunDir) string { return dir.File(rawFile) }
+func RawRecordingPath(dir engine.RunDir) string { return dir.File(rawFile) }
 
 // Judge infers the moves made on a Rollout, writes them as a regular recording and judges it. The
-// error wraps infer.ErrNothing if nothing happened.
-func (r Run) Judge(dir engine.RunDir, t *Tape, name string) (report.Run, error) {
+// error wraps infer.ErrNoMoves if nothing happened.
+func (r Run) Judge(dir engine.RunDir, t *NamespaceRecorder, name string) (report.RunData, error) {
 	story, err := infer.Read(t.open, t.base, r.Namespace, name, r.Version)
 	if err != nil {
-		return report.Run{}, err
+		return report.RunData{}, err
 	}
-	story.Params.Found.Unseen, story.Params.ProductionReplicas = t.Unseen, r.Production
+	story.Params.Live.Unrecorded, story.Params.ProductionReplicas = t.Skipped, r.ProductionReplicas
 	if err := r.write(dir, t, name, story); err != nil {
-		return report.Run{}, err
+		return report.RunData{}, err
 	}
-	run, err := engine.Judge(dir, engine.Prediction)
+	run, err := engine.Judge(dir, engine.PredictFromHeader)
 	if err != nil {
-		return report.Run{}, err
+		return report.RunData{}, err
 	}
 	return run, errors.Join(engine.WriteReports(dir, run), dir.LinkLatest(), os.Remove(t.path))
 }
 
-func (r Run) write(dir engine.RunDir, t *Tape, name string, story *infer.Story) error {
+func (r Run) write(dir engine.RunDir, t *NamespaceRecorder, name string, story *infer.InferredScript) error {
 	return r.record(dir, t, rollout.Scenario{}.Name(), story.Params, func(w *recording.Writer) error {
 		return story.Write(t.open, r.Namespace, name, w)
 	})
 }
 
 // record writes the run's recording as if the named scenario had been run.
-func (r Run) record(dir engine.RunDir, t *Tape, scenarioName string, of any, facts func(*recording.Writer) error) error {
+func (r Run) record(dir engine.RunDir, t *NamespaceRecorder, scenarioName string, of any, facts func(*recording.Writer) error) error {
 	params, err := json.Marshal(of)
 	if err != nil {
 		return err
@@ -100,10 +100,10 @@ func (r Run) record(dir engine.RunDir, t *Tape, scenarioName string, of any, fac
 			{Name: scenario.ArgoRollouts, Version: r.Version, Source: cluster.Existing.Name},
 		},
 		Cluster: recording.Cluster{
-			Provider: cluster.Existing.Name, Fidelity: r.fidelity(), Offers: []string{string(cluster.Observed)},
+			Provider: cluster.Existing.Name, Fidelity: r.fidelity(), Capabilities: []string{string(cluster.ObserveOnly)},
 			Facts: map[string]string{"context": r.Access.Context, "server": r.Access.Server, "kube-system": r.Access.UID},
 		},
-		Base: t.base, Reckon: r.Reckon,
+		Base: t.base, Reckon: r.ReckonVersion,
 	})
 	if err != nil {
 		return err
@@ -112,30 +112,30 @@ func (r Run) record(dir engine.RunDir, t *Tape, scenarioName string, of any, fac
 }
 
 // idlePeriod is how long a finished Rollout must stay unchanged before Watch returns.
-const calm = 5 * time.Second
+const idlePeriod = 5 * time.Second
 
 // Watch records changes that other clients make to a Rollout until it has finished or ctx ends, and
 // judges them.
-func (r Run) Watch(ctx context.Context, name string) (dir engine.RunDir, out report.Run, err error) {
-	if dir, err = r.Dir(); err != nil {
+func (r Run) Watch(ctx context.Context, name string) (dir engine.RunDir, out report.RunData, err error) {
+	if dir, err = r.CreateDir(); err != nil {
 		return "", out, err
 	}
 	defer func() {
-		if err != nil && errors.Is(err, infer.ErrNothing) || out.Verdict.Outcome == "" {
+		if err != nil && errors.Is(err, infer.ErrNoMoves) || out.Verdict.Outcome == "" {
 			err = errors.Join(err, os.RemoveAll(string(dir)))
 		}
 	}()
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	t, err := r.Record(ctx, Raw(dir), fail)
+	t, err := r.Record(ctx, RawRecordingPath(dir), fail)
 	if err != nil {
 		return dir, out, err
 	}
 	live := t.Follow(r.Namespace, name)
-	if err := r.There(t, name); err != nil {
+	if err := r.CheckRolloutExists(t, name); err != nil {
 		return dir, out, errors.Join(err, t.Close(ctx))
 	}
-	r.Say("watching %s/%s on %s", r.Namespace, name, r.Access.Context)
+	r.Logf("watching %s/%s on %s", r.Namespace, name, r.Access.Context)
 	err = r.await(ctx, t, live)
 	if err = errors.Join(err, t.Close(ctx)); err != nil {
 		return dir, out, err
@@ -145,11 +145,11 @@ func (r Run) Watch(ctx context.Context, name string) (dir engine.RunDir, out rep
 }
 
 // await prints each observed action and returns when the Rollout has finished or ctx ends.
-func (r Run) await(ctx context.Context, t *Tape, live *infer.Live) error {
+func (r Run) await(ctx context.Context, t *NamespaceRecorder, live *infer.LiveTracker) error {
 	tick := r.Clock.NewTicker(time.Second)
 	defer tick.Stop()
-	states, told, over := 0, 0, false
-	for since := t.Now(); !over || t.Now()-since < calm; {
+	states, reported, over := 0, 0, false
+	for since := t.Now(); !over || t.Now()-since < idlePeriod; {
 		select {
 		case <-ctx.Done():
 			return t.Err()
@@ -160,22 +160,22 @@ func (r Run) await(ctx context.Context, t *Tape, live *infer.Live) error {
 		} else {
 			states, since = n, t.Now()
 		}
-		reader, err := live.Reader()
+		reader, err := live.Replay()
 		if err != nil {
 			return err
 		}
-		acts := reader.Acts()
-		for ; told < len(acts) && acts[told].Known(); told++ {
-			r.Say("%s", acts[told])
+		acts := reader.Moves()
+		for ; reported < len(acts) && acts[reported].IsResolved(); reported++ {
+			r.Logf("%s", acts[reported])
 		}
-		story, err := reader.Story(r.Version, t.base, t.Now())
-		over = err == nil && story.Over
+		story, err := reader.InferScript(r.Version, t.base, t.Now())
+		over = err == nil && story.Finished
 	}
 	return nil
 }
 
 // CheckRolloutExists returns an error with suggestions if the named Rollout does not exist.
-func (s Site) There(t *Tape, name string) error {
+func (s Site) CheckRolloutExists(t *NamespaceRecorder, name string) error {
 	if _, there := t.Latest(runner.Rollouts, s.Namespace, name); there {
 		return nil
 	}

@@ -20,7 +20,7 @@ import (
 )
 
 // Request describes the access that a command needs.
-type Wish struct {
+type Request struct {
 	Context   string
 	Namespace string
 	Tier      Tier
@@ -38,12 +38,12 @@ type Access struct {
 }
 
 // responseTimeout limits the wait for a server's first response.
-const answerLimit = 30 * time.Second
+const responseTimeout = 30 * time.Second
 
 // Open checks a request against the trust file. It verifies the server address and certificate
 // authority before sending credentials. It then verifies the UID of kube-system, because clusters
 // can share an address. A denied request returns a *RefusalError.
-func (p Place) Open(ctx context.Context, now time.Time, w Wish) (*Access, error) {
+func (p Config) Open(ctx context.Context, now time.Time, w Request) (*Access, error) {
 	f, err := p.find(w.Context)
 	if err != nil {
 		return nil, err
@@ -52,7 +52,7 @@ func (p Place) Open(ctx context.Context, now time.Time, w Wish) (*Access, error)
 	if err != nil {
 		return nil, err
 	}
-	candidates, err := f.among(trusted, p.file(), now)
+	candidates, err := f.matchingEntries(trusted, p.file(), now)
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +68,7 @@ func (p Place) Open(ctx context.Context, now time.Time, w Wish) (*Access, error)
 	entries := slices.DeleteFunc(slices.Clone(candidates), func(c Cluster) bool { return c.UID != uid })
 	if len(entries) == 0 {
 		return nil, Refuse("%s is another cluster behind the same address than %s trusts: the UID of its kube-system is %s, not %s",
-			w.Context, candidates[0].place, uid, candidates[0].UID)
+			w.Context, candidates[0].location, uid, candidates[0].UID)
 	}
 	c, err := selectEntry(entries, w)
 	if err != nil {
@@ -78,12 +78,12 @@ func (p Place) Open(ctx context.Context, now time.Time, w Wish) (*Access, error)
 }
 
 // selectEntry returns the entry, among those of one cluster, that grants w.
-func selectEntry(entries []Cluster, w Wish) (Cluster, error) {
-	remedy := Command(w.Context, cmp.Or(w.Namespace, "NAMESPACE"), w.Tier)
+func selectEntry(entries []Cluster, w Request) (Cluster, error) {
+	remedy := CommandLine(w.Context, cmp.Or(w.Namespace, "NAMESPACE"), w.Tier)
 	refuseTier := func(c Cluster) error {
-		return Refuse("%s trusts %s for the tier %s, but this command needs %s. To allow it: %s", c.place, w.Context, c.Tier, w.Tier, remedy)
+		return Refuse("%s trusts %s for the tier %s, but this command needs %s. To allow it: %s", c.location, w.Context, c.Tier, w.Tier, remedy)
 	}
-	relevant := slices.DeleteFunc(slices.Clone(entries), func(c Cluster) bool { return !c.Tier.like(w.Tier) })
+	relevant := slices.DeleteFunc(slices.Clone(entries), func(c Cluster) bool { return !c.Tier.sameFamily(w.Tier) })
 	if len(relevant) == 0 {
 		return Cluster{}, refuseTier(entries[0])
 	}
@@ -96,7 +96,7 @@ func selectEntry(entries []Cluster, w Wish) (Cluster, error) {
 	})
 	if len(matching) == 0 {
 		return Cluster{}, Refuse("the namespace %s is not among those of %s that %s trusts: %s. To add it: %s",
-			w.Namespace, w.Context, relevant[0].place, strings.Join(namespaces, ", "), remedy)
+			w.Namespace, w.Context, relevant[0].location, strings.Join(namespaces, ", "), remedy)
 	}
 	// If a hand-edited file lists a namespace twice, the first entry decides.
 	c := matching[0]
@@ -108,11 +108,11 @@ func selectEntry(entries []Cluster, w Wish) (Cluster, error) {
 }
 
 // CommandLine returns the command that trusts a namespace for a tier.
-func Command(context, namespace string, tier Tier) string {
+func CommandLine(context, namespace string, tier Tier) string {
 	return fmt.Sprintf("reckon trust --context %s -n %s --tier %s", context, namespace, tier)
 }
 
-func (p Place) file() string {
+func (p Config) file() string {
 	if p.File == "" {
 		return DefaultFile
 	}
@@ -121,25 +121,25 @@ func (p Place) file() string {
 
 // matchingEntries returns the unexpired entries with the context's server and certificate
 // authority. It does not contact the server.
-func (f *found) among(trusted []Cluster, file string, now time.Time) ([]Cluster, error) {
-	here := slices.DeleteFunc(slices.Clone(trusted), func(c Cluster) bool { return !same(c.Server, f.server) })
+func (f *kubeContext) matchingEntries(trusted []Cluster, file string, now time.Time) ([]Cluster, error) {
+	here := slices.DeleteFunc(slices.Clone(trusted), func(c Cluster) bool { return !sameServer(c.Server, f.server) })
 	if len(here) == 0 {
 		return nil, Refuse("%s does not trust %s (%s): `reckon trust --context %s` writes down what may be touched there", file, f.context, f.server, f.context)
 	}
 	known := slices.DeleteFunc(slices.Clone(here), func(c Cluster) bool { return c.CA != f.ca })
 	if len(known) == 0 {
-		return nil, Refuse("%s has another certificate authority than %s trusts: %s, not %s", f.context, here[0].place, f.ca, here[0].CA)
+		return nil, Refuse("%s has another certificate authority than %s trusts: %s, not %s", f.context, here[0].location, f.ca, here[0].CA)
 	}
 	live := slices.DeleteFunc(slices.Clone(known), func(c Cluster) bool { return c.expired(now) })
 	if len(live) == 0 {
-		return nil, Refuse("%s trusted %s until %s: run `reckon trust` again to renew it", known[0].place, f.context, known[0].Expires)
+		return nil, Refuse("%s trusted %s until %s: run `reckon trust` again to renew it", known[0].location, f.context, known[0].Expires)
 	}
 	return live, nil
 }
 
 // getKubeSystem reads the namespace kube-system, whose UID identifies the cluster.
 func getKubeSystem(ctx context.Context, name string, config *rest.Config) (*corev1.Namespace, error) {
-	kube, err := clientset.NewForConfig(WithResponseTimeout(config, answerLimit))
+	kube, err := clientset.NewForConfig(WithResponseTimeout(config, responseTimeout))
 	if err != nil {
 		return nil, fmt.Errorf("the context %s: %w", name, err)
 	}
@@ -158,7 +158,7 @@ func getKubeSystem(ctx context.Context, name string, config *rest.Config) (*core
 
 // Identify contacts a context's cluster and returns its identity for a new entry. It does not check
 // the trust file.
-func (p Place) Look(ctx context.Context, name string) (Cluster, error) {
+func (p Config) Identify(ctx context.Context, name string) (Cluster, error) {
 	f, err := p.find(name)
 	if err != nil {
 		return Cluster{}, err
@@ -189,27 +189,27 @@ func (w Write) String() string { return w.Verb + " " + w.Resource + " " + w.Name
 var ErrNotPlanned = errors.New("this write is not part of the plan")
 
 // accessReviews may always be created, because the API server does not store them.
-const questions = "selfsubjectaccessreviews.authorization.k8s.io"
+const accessReviews = "selfsubjectaccessreviews.authorization.k8s.io"
 
 // Config returns a client configuration that allows all reads and only the given writes.
 func (a *Access) Config(writes ...Write) *rest.Config {
 	config := rest.CopyConfig(a.config)
 	prefix := recorder.ServerPath(config)
-	config.Wrap(func(base http.RoundTripper) http.RoundTripper { return gate{base, prefix, writes} })
+	config.Wrap(func(base http.RoundTripper) http.RoundTripper { return writeFilter{base, prefix, writes} })
 	return config
 }
 
-type gate struct {
+type writeFilter struct {
 	base   http.RoundTripper
 	prefix string
 	writes []Write
 }
 
 // RoundTrip implements http.RoundTripper.
-func (g gate) RoundTrip(req *http.Request) (*http.Response, error) {
+func (g writeFilter) RoundTrip(req *http.Request) (*http.Response, error) {
 	if req.Method != http.MethodGet && req.Method != http.MethodHead {
-		verb, resource, name := recorder.Asked(req, g.prefix)
-		if w := (Write{verb, resource, name}); (verb != "create" || resource != questions) && !slices.Contains(g.writes, w) {
+		verb, resource, name := recorder.DescribeWrite(req, g.prefix)
+		if w := (Write{verb, resource, name}); (verb != "create" || resource != accessReviews) && !slices.Contains(g.writes, w) {
 			return nil, fmt.Errorf("%w: %s", ErrNotPlanned, w)
 		}
 	}

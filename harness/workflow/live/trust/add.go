@@ -55,12 +55,12 @@ func Add(path string, c Cluster) (previous map[string]Tier, err error) {
 	previous = map[string]Tier{}
 	entries, updated := slices.Clone(before), false
 	for i, old := range before {
-		if old.UID != c.UID || !same(old.Server, c.Server) || !old.Tier.like(c.Tier) {
+		if old.UID != c.UID || !sameServer(old.Server, c.Server) || !old.Tier.sameFamily(c.Tier) {
 			continue
 		}
 		if old.CA != c.CA {
 			return nil, fmt.Errorf("%s has this cluster with the certificate authority %s, but the context %s has %s. "+
-				"If it was rotated, delete that entry and run this command again", old.place, old.CA, c.Context, c.CA)
+				"If it was rotated, delete that entry and run this command again", old.location, old.CA, c.Context, c.CA)
 		}
 		others := without(old.Namespaces, c.Namespaces)
 		for _, namespace := range without(old.Namespaces, others) {
@@ -140,11 +140,11 @@ func without(names, excluded []string) []string {
 
 // equal compares entries, ignoring their source location and the order of their namespaces.
 func equal(a, b Cluster) bool {
-	a.place, b.place = "", ""
+	a.location, b.location = "", ""
 	a.Namespaces, b.Namespaces = slices.Sorted(slices.Values(a.Namespaces)), slices.Sorted(slices.Values(b.Namespaces))
 	return reflect.DeepEqual(a, b)
 }
 
-func same(a, b string) bool {
+func sameServer(a, b string) bool {
 	return strings.EqualFold(strings.TrimRight(a, "/"), strings.TrimRight(b, "/"))
 }

@@ -25,7 +25,7 @@ import (
 )
 
 // Config locates the kubeconfig and the trust file.
-type Place struct {
+type Config struct {
 	// Kubeconfig is the path of the kubeconfig. It defaults to $KUBECONFIG, then ~/.kube/config.
 	Kubeconfig string
 	// File is the path of the trust file. It defaults to DefaultFile.
@@ -34,7 +34,7 @@ type Place struct {
 }
 
 // files returns the kubeconfig files to merge, in kubectl's order.
-func (p Place) files() []string {
+func (p Config) files() []string {
 	switch env := p.Getenv(clientcmd.RecommendedConfigPathEnvVar); {
 	case p.Kubeconfig != "":
 		return []string{p.Kubeconfig}
@@ -45,7 +45,7 @@ func (p Place) files() []string {
 }
 
 // kubeContext is a kubeconfig context whose credentials have not been used yet.
-type found struct {
+type kubeContext struct {
 	context, server, ca string
 	config              clientcmd.ClientConfig
 	// plugins restricts which credential plugins may run.
@@ -54,7 +54,7 @@ type found struct {
 
 // find loads the named context. It never falls back to the current context, which any other program
 // can change.
-func (p Place) find(context string) (*found, error) {
+func (p Config) find(context string) (*kubeContext, error) {
 	files := p.files()
 	if p.Kubeconfig != "" {
 		if _, err := os.Stat(p.Kubeconfig); err != nil {
@@ -76,13 +76,13 @@ func (p Place) find(context string) (*found, error) {
 	}
 	of, ok := loaded.Contexts[context]
 	if !ok {
-		return nil, Refuse("%s has no context %q%s; there are %s", strings.Join(files, " and "), context, suggest.Hint(context, names), some(names))
+		return nil, Refuse("%s has no context %q%s; there are %s", strings.Join(files, " and "), context, suggest.Hint(context, names), firstNames(names))
 	}
 	cluster, ok := loaded.Clusters[of.Cluster]
 	if !ok {
 		return nil, Refuse("the context %s names the cluster %q, which %s does not have", context, of.Cluster, strings.Join(files, " and "))
 	}
-	out := &found{context: context, server: cluster.Server}
+	out := &kubeContext{context: context, server: cluster.Server}
 	switch {
 	case cluster.InsecureSkipTLSVerify:
 		return nil, Refuse("the context %s has insecure-skip-tls-verify: anybody could answer in the cluster's place. Give it the cluster's certificate authority", context)
@@ -102,12 +102,12 @@ func (p Place) find(context string) (*found, error) {
 }
 
 // rest returns the context's client configuration. Call it only once the server is trusted.
-func (f *found) rest() (*rest.Config, error) {
+func (f *kubeContext) rest() (*rest.Config, error) {
 	config, err := f.config.ClientConfig()
 	if err != nil {
 		return nil, fmt.Errorf("the context %s: %w", f.context, err)
 	}
-	config.QPS, config.UserAgent = -1, Writer
+	config.QPS, config.UserAgent = -1, FieldManager
 	if config.ExecProvider != nil {
 		config.ExecProvider.PluginPolicy = f.plugins
 	}
@@ -116,13 +116,13 @@ func (f *found) rest() (*rest.Config, error) {
 
 // FieldManager is Reckon's user agent and therefore its name in managedFields (apiserver
 // pkg/endpoints/handlers/create.go, managerOrUserAgent, v0.37.2).
-const Writer = "reckon"
+const FieldManager = "reckon"
 
 // firstNames joins up to ten names for an error message.
-func some(names []string) string {
-	const most = 10
-	if len(names) > most {
-		return strings.Join(names[:most], ", ") + fmt.Sprintf(" and %d more", len(names)-most)
+func firstNames(names []string) string {
+	const limit = 10
+	if len(names) > limit {
+		return strings.Join(names[:limit], ", ") + fmt.Sprintf(" and %d more", len(names)-limit)
 	}
 	return cmp.Or(strings.Join(names, ", "), "none")
 }
@@ -161,7 +161,7 @@ func Fingerprint(text []byte) (string, error) {
 
 // pluginPolicy reads the credential plugin policy from kubectl's kuberc file
 // (https://kubernetes.io/docs/reference/kubectl/kuberc/). The first document with a policy wins.
-func (p Place) pluginPolicy() (api.PluginPolicy, error) {
+func (p Config) pluginPolicy() (api.PluginPolicy, error) {
 	path := p.Getenv("KUBERC")
 	if path == "off" {
 		return api.PluginPolicy{}, nil

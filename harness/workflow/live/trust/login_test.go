@@ -18,7 +18,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/live/trust"
 )
 
-var watchShop = trust.Wish{Context: "stage", Namespace: "shop", Tier: trust.Watch}
+var watchShop = trust.Request{Context: "stage", Namespace: "shop", Tier: trust.Watch}
 
 func idToken(expires time.Time) string {
 	return "e30." + base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, `{"exp":%d}`, expires.Unix())) + ".signature"
@@ -48,8 +48,8 @@ func TestRefreshedOIDCTokensAreUsedAndSaved(t *testing.T) {
 	if _, err := p.Open(t.Context(), now, watchShop); err != nil {
 		t.Fatal(err)
 	}
-	if !slices.Equal(s.asked, []string{"GET /api/v1/namespaces/kube-system Bearer " + fresh}) {
-		t.Errorf("requests: %q", s.asked)
+	if !slices.Equal(s.requests, []string{"GET /api/v1/namespaces/kube-system Bearer " + fresh}) {
+		t.Errorf("requests: %q", s.requests)
 	}
 	saved, err := clientcmd.LoadFromFile(file)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 )
 
 // Permission is a set of RBAC verbs on one resource in a namespace.
-type Right struct {
+type Permission struct {
 	Namespace string
 	// Resource includes the group and any subresource: "rollouts.argoproj.io/status".
 	Resource string
@@ -24,7 +24,7 @@ type Right struct {
 }
 
 // parts splits Resource into the API group and the resource name used in a Role.
-func (r Right) parts() (group, resource string) {
+func (r Permission) parts() (group, resource string) {
 	full, sub, nested := strings.Cut(r.Resource, "/")
 	resource, group, _ = strings.Cut(full, ".")
 	if nested {
@@ -33,7 +33,7 @@ func (r Right) parts() (group, resource string) {
 	return group, resource
 }
 
-func (r Right) String() string {
+func (r Permission) String() string {
 	name := ""
 	if len(r.Names) > 0 {
 		name = " " + strings.Join(r.Names, ", ")
@@ -42,9 +42,9 @@ func (r Right) String() string {
 }
 
 // PermissionError returns a *RefusalError that lists missing permissions.
-func (a *Access) Lacks(rights []Right) error {
+func (a *Access) PermissionError(permissions []Permission) error {
 	var out []string
-	for _, r := range rights {
+	for _, r := range permissions {
 		out = append(out, r.String())
 	}
 	return Refuse("the context %s has no right to %s; -o role prints the RBAC objects to apply", a.Context, strings.Join(out, "; "))
@@ -52,15 +52,15 @@ func (a *Access) Lacks(rights []Right) error {
 
 // MissingPermissions returns the permissions that the context does not have, using
 // SelfSubjectAccessReviews.
-func (a *Access) Missing(ctx context.Context, rights []Right) ([]Right, error) {
+func (a *Access) MissingPermissions(ctx context.Context, permissions []Permission) ([]Permission, error) {
 	kube, err := clientset.NewForConfig(a.Config())
 	if err != nil {
 		return nil, err
 	}
-	lacks, errs := make([]Right, len(rights)), make([]error, len(rights))
+	missing, errs := make([]Permission, len(permissions)), make([]error, len(permissions))
 	var all sync.WaitGroup
-	for i, r := range rights {
-		all.Go(func() { lacks[i], errs[i] = lacking(ctx, kube, r) })
+	for i, r := range permissions {
+		all.Go(func() { missing[i], errs[i] = deniedVerbs(ctx, kube, r) })
 	}
 	all.Wait()
 	for _, err := range errs {
@@ -68,28 +68,28 @@ func (a *Access) Missing(ctx context.Context, rights []Right) ([]Right, error) {
 			return nil, fmt.Errorf("asking %s what its context may do: %w", a.Context, err)
 		}
 	}
-	return slices.DeleteFunc(lacks, func(r Right) bool { return len(r.Verbs) == 0 }), nil
+	return slices.DeleteFunc(missing, func(r Permission) bool { return len(r.Verbs) == 0 }), nil
 }
 
 // deniedVerbs returns r with only the verbs that the server denies.
-func lacking(ctx context.Context, kube clientset.Interface, r Right) (Right, error) {
+func deniedVerbs(ctx context.Context, kube clientset.Interface, r Permission) (Permission, error) {
 	group, resource := r.parts()
 	resource, sub, _ := strings.Cut(resource, "/")
 	names := r.Names
 	if names == nil {
 		names = []string{""}
 	}
-	out := Right{Namespace: r.Namespace, Resource: r.Resource, Names: r.Names}
+	out := Permission{Namespace: r.Namespace, Resource: r.Resource, Names: r.Names}
 	for _, verb := range r.Verbs {
 		for _, name := range names {
-			asked := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &authorizationv1.ResourceAttributes{
+			review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &authorizationv1.ResourceAttributes{
 				Namespace: r.Namespace, Verb: verb, Group: group, Resource: resource, Subresource: sub, Name: name,
 			}}}
-			answer, err := kube.AuthorizationV1().SelfSubjectAccessReviews().Create(ctx, asked, metav1.CreateOptions{})
+			response, err := kube.AuthorizationV1().SelfSubjectAccessReviews().Create(ctx, review, metav1.CreateOptions{})
 			if err != nil {
 				return out, err
 			}
-			if !answer.Status.Allowed && !slices.Contains(out.Verbs, verb) {
+			if !response.Status.Allowed && !slices.Contains(out.Verbs, verb) {
 				out.Verbs = append(out.Verbs, verb)
 			}
 		}

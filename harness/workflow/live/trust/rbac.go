@@ -42,11 +42,11 @@ func ParseSubject(text string) (rbacv1.Subject, error) {
 // "reckon" in the namespace of the first permission.
 //
 // Objects are named after the subject, so applying them never changes what another subject may do.
-func RBAC(rights []Right, subject *rbacv1.Subject) (string, error) {
+func RBAC(permissions []Permission, subject *rbacv1.Subject) (string, error) {
 	var objects []runtime.Object
 	roleName := defaultName
 	if subject == nil {
-		subject = &rbacv1.Subject{Kind: rbacv1.ServiceAccountKind, Namespace: rights[0].Namespace, Name: defaultName}
+		subject = &rbacv1.Subject{Kind: rbacv1.ServiceAccountKind, Namespace: permissions[0].Namespace, Name: defaultName}
 		objects = append(objects, &corev1.ServiceAccount{
 			TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: rbacv1.ServiceAccountKind},
 			ObjectMeta: metav1.ObjectMeta{Namespace: subject.Namespace, Name: subject.Name},
@@ -56,7 +56,7 @@ func RBAC(rights []Right, subject *rbacv1.Subject) (string, error) {
 	}
 	var namespaces []string
 	rules := map[string][]rbacv1.PolicyRule{}
-	for _, r := range rights {
+	for _, r := range permissions {
 		if rules[r.Namespace] == nil {
 			namespaces = append(namespaces, r.Namespace)
 		}
@@ -70,7 +70,7 @@ func RBAC(rights []Right, subject *rbacv1.Subject) (string, error) {
 				RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: roleName}, Subjects: []rbacv1.Subject{*subject},
 			})
 	}
-	identity := Right{Resource: "namespaces", Verbs: []string{"get"}, Names: []string{metav1.NamespaceSystem}}
+	identity := Permission{Resource: "namespaces", Verbs: []string{"get"}, Names: []string{metav1.NamespaceSystem}}
 	objects = append(objects,
 		&rbacv1.ClusterRole{TypeMeta: rbacType("ClusterRole"), ObjectMeta: metav1.ObjectMeta{Name: identityRole}, Rules: allow(nil, identity)},
 		&rbacv1.ClusterRoleBinding{
@@ -103,7 +103,7 @@ func objectName(s rbacv1.Subject) string {
 }
 
 // allow adds a permission to rules, merging it into a rule with the same verbs, group and names.
-func allow(rules []rbacv1.PolicyRule, r Right) []rbacv1.PolicyRule {
+func allow(rules []rbacv1.PolicyRule, r Permission) []rbacv1.PolicyRule {
 	group, resource := r.parts()
 	for i, rule := range rules {
 		if slices.Equal(rule.Verbs, r.Verbs) && rule.APIGroups[0] == group && slices.Equal(rule.ResourceNames, r.Names) {

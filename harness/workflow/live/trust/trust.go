@@ -45,11 +45,11 @@ func Tiers() []string { return []string{string(Watch), string(Status), string(Te
 
 // sameFamily reports whether both tiers apply to Rollouts or both to Jobs. A cluster has separate
 // entries for the two.
-func (t Tier) like(other Tier) bool { return (t == Jobs) == (other == Jobs) }
+func (t Tier) sameFamily(other Tier) bool { return (t == Jobs) == (other == Jobs) }
 
 // Allows reports whether t includes everything that the needed tier permits.
 func (t Tier) Allows(needed Tier) bool {
-	return t.like(needed) && slices.Index(Tiers(), string(needed)) <= slices.Index(Tiers(), string(t))
+	return t.sameFamily(needed) && slices.Index(Tiers(), string(needed)) <= slices.Index(Tiers(), string(t))
 }
 
 // Cluster is one entry of the trust file.
@@ -66,7 +66,7 @@ type Cluster struct {
 	// Expires is the last day on which the entry is valid, in UTC.
 	Expires string `json:"expires"`
 
-	place string
+	location string
 }
 
 // list is the content of the trust file.
@@ -77,12 +77,12 @@ type list struct {
 }
 
 // RefusalError explains why Reckon refuses to access or change a cluster.
-type Refusal struct{ Why string }
+type RefusalError struct{ Reason string }
 
-func (r *Refusal) Error() string { return r.Why }
+func (r *RefusalError) Error() string { return r.Reason }
 
 // Refuse returns a *RefusalError with a formatted message.
-func Refuse(format string, args ...any) error { return &Refusal{fmt.Sprintf(format, args...)} }
+func Refuse(format string, args ...any) error { return &RefusalError{fmt.Sprintf(format, args...)} }
 
 // read returns the entries of the trust file. A missing file has none.
 func read(path string) ([]Cluster, error) {
@@ -111,7 +111,7 @@ func parse(path string, text []byte) ([]Cluster, error) {
 	}
 	for i := range out.Clusters {
 		c, node := &out.Clusters[i], root.Find("clusters").Index(i)
-		c.place = fmt.Sprintf("%s:%d", path, node.Line())
+		c.location = fmt.Sprintf("%s:%d", path, node.Line())
 		if err := c.check(node); err != nil {
 			return nil, err
 		}

@@ -31,8 +31,8 @@ type server struct {
 	uid  string
 	code int
 
-	mu    sync.Mutex
-	asked []string
+	mu       sync.Mutex
+	requests []string
 }
 
 func newServer(t *testing.T, uid string) *server {
@@ -41,7 +41,7 @@ func newServer(t *testing.T, uid string) *server {
 	s.Server = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.asked = append(s.asked, r.Method+" "+r.URL.Path+" "+r.Header.Get("Authorization"))
+		s.requests = append(s.requests, r.Method+" "+r.URL.Path+" "+r.Header.Get("Authorization"))
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(s.code)
 		if s.code != http.StatusOK {
@@ -85,10 +85,10 @@ func env(pairs map[string]string) func(string) string {
 }
 
 // trusted returns a Config whose trust file grants the tier status for the namespace shop.
-func trusted(t *testing.T, s *server, change func(*trust.Cluster)) trust.Place {
+func trusted(t *testing.T, s *server, change func(*trust.Cluster)) trust.Config {
 	t.Helper()
-	p := trust.Place{Kubeconfig: kubeconfig(t, s, nil), File: filepath.Join(t.TempDir(), "trust.yaml"), Getenv: env(nil)}
-	c, err := p.Look(t.Context(), "stage")
+	p := trust.Config{Kubeconfig: kubeconfig(t, s, nil), File: filepath.Join(t.TempDir(), "trust.yaml"), Getenv: env(nil)}
+	c, err := p.Identify(t.Context(), "stage")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,53 +100,53 @@ func trusted(t *testing.T, s *server, change func(*trust.Cluster)) trust.Place {
 		t.Fatal(err)
 	}
 	s.mu.Lock()
-	s.asked = nil
+	s.requests = nil
 	s.mu.Unlock()
 	return p
 }
 
-func TestWhatIsNotTrustedIsRefused(t *testing.T) {
+func TestUntrustedAccessIsRefused(t *testing.T) {
 	t.Parallel()
-	shop := trust.Wish{Context: "stage", Namespace: "shop", Tier: trust.Watch}
-	wish := func(change func(*trust.Wish)) trust.Wish { w := shop; change(&w); return w }
+	shop := trust.Request{Context: "stage", Namespace: "shop", Tier: trust.Watch}
+	request := func(change func(*trust.Request)) trust.Request { w := shop; change(&w); return w }
 	for name, c := range map[string]struct {
 		entry func(*trust.Cluster)
-		place func(*testing.T, *server, *trust.Place)
-		wish  trust.Wish
+		place func(*testing.T, *server, *trust.Config)
+		wish  trust.Request
 		now   time.Time
 		want  string
 		// asked is true if the server should receive credentials.
 		asked bool
 	}{
-		"a context that is only current": {wish: wish(func(w *trust.Wish) { w.Context = "" }), want: "--context is missing: name the cluster, such as stage, which is current"},
-		"a context that there is not":    {wish: wish(func(w *trust.Wish) { w.Context = "stge" }), want: `has no context "stge", did you mean "stage"?`},
+		"a context that is only current": {wish: request(func(w *trust.Request) { w.Context = "" }), want: "--context is missing: name the cluster, such as stage, which is current"},
+		"a context that there is not":    {wish: request(func(w *trust.Request) { w.Context = "stge" }), want: `has no context "stge", did you mean "stage"?`},
 		"a cluster that nobody wrote down": {
 			entry: func(c *trust.Cluster) { c.Server = "https://elsewhere" }, wish: shop, want: "does not trust stage (https://127.0.0.1",
 		},
 		"another certificate authority": {entry: func(c *trust.Cluster) { c.CA = "sha256:00" }, wish: shop, want: "has another certificate authority than"},
 		"trust that has ended":          {wish: shop, now: time.Date(2027, 2, 1, 0, 0, 0, 0, time.UTC), want: "trusted stage until 2027-01-31"},
 		"another cluster at the same address": {
-			place: func(_ *testing.T, s *server, _ *trust.Place) { s.uid = "other" }, wish: shop, asked: true,
+			place: func(_ *testing.T, s *server, _ *trust.Config) { s.uid = "other" }, wish: shop, asked: true,
 			want: "is another cluster behind the same address than",
 		},
-		"a namespace that is not listed": {wish: wish(func(w *trust.Wish) { w.Namespace = "prod" }), want: "the namespace prod is not among those of stage", asked: true},
-		"more than the tier":             {wish: wish(func(w *trust.Wish) { w.Tier = trust.Template }), want: "for the tier status, but this command needs template. To allow it: reckon trust --context stage -n shop --tier template", asked: true},
+		"a namespace that is not listed": {wish: request(func(w *trust.Request) { w.Namespace = "prod" }), want: "the namespace prod is not among those of stage", asked: true},
+		"more than the tier":             {wish: request(func(w *trust.Request) { w.Tier = trust.Template }), want: "for the tier status, but this command needs template. To allow it: reckon trust --context stage -n shop --tier template", asked: true},
 		"no right to see which cluster it is": {
-			place: func(_ *testing.T, s *server, _ *trust.Place) { s.code = http.StatusForbidden }, wish: shop, asked: true,
+			place: func(_ *testing.T, s *server, _ *trust.Config) { s.code = http.StatusForbidden }, wish: shop, asked: true,
 			want: "may not get the namespace kube-system",
 		},
 		"credentials that are not taken": {
-			place: func(_ *testing.T, s *server, _ *trust.Place) { s.code = http.StatusUnauthorized }, wish: shop, asked: true, want: "does not take the credentials",
+			place: func(_ *testing.T, s *server, _ *trust.Config) { s.code = http.StatusUnauthorized }, wish: shop, asked: true, want: "does not take the credentials",
 		},
 		"a server that anybody could be": {
-			place: func(t *testing.T, s *server, p *trust.Place) {
+			place: func(t *testing.T, s *server, p *trust.Config) {
 				p.Kubeconfig = kubeconfig(t, s, func(c *api.Config) {
 					c.Clusters["c"].InsecureSkipTLSVerify, c.Clusters["c"].CertificateAuthorityData = true, nil
 				})
 			}, wish: shop, want: "has insecure-skip-tls-verify",
 		},
 		"a server without TLS": {
-			place: func(t *testing.T, s *server, p *trust.Place) {
+			place: func(t *testing.T, s *server, p *trust.Config) {
 				p.Kubeconfig = kubeconfig(t, s, func(c *api.Config) { c.Clusters["c"].Server = "http://127.0.0.1:1" })
 			}, wish: shop, want: "expected an address that begins with https://",
 		},
@@ -162,22 +162,22 @@ func TestWhatIsNotTrustedIsRefused(t *testing.T) {
 				c.now = now
 			}
 			_, err := p.Open(t.Context(), c.now, c.wish)
-			refusal, ok := errors.AsType[*trust.Refusal](err)
-			if !ok || !strings.Contains(refusal.Why, c.want) || strings.Contains(err.Error(), "\n") {
+			refusal, ok := errors.AsType[*trust.RefusalError](err)
+			if !ok || !strings.Contains(refusal.Reason, c.want) || strings.Contains(err.Error(), "\n") {
 				t.Errorf("got %v\nwant a refusal with %q", err, c.want)
 			}
-			if (len(s.asked) > 0) != c.asked {
-				t.Errorf("the server was asked %q", s.asked)
+			if (len(s.requests) > 0) != c.asked {
+				t.Errorf("the server was asked %q", s.requests)
 			}
 		})
 	}
 }
 
 // A trusted cluster allows all reads, but only planned writes.
-func TestWritesBeyondThePlanDoNotLeave(t *testing.T) {
+func TestUnplannedWritesAreNotSent(t *testing.T) {
 	t.Parallel()
 	s := newServer(t, "stage-uid")
-	access, err := trusted(t, s, nil).Open(t.Context(), now, trust.Wish{Context: "stage", Namespace: "shop", Tier: trust.Status})
+	access, err := trusted(t, s, nil).Open(t.Context(), now, trust.Request{Context: "stage", Namespace: "shop", Tier: trust.Status})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -210,7 +210,7 @@ func TestWritesBeyondThePlanDoNotLeave(t *testing.T) {
 	})
 }
 
-func TestAProgramForCredentialsRunsAsKubectlAllows(t *testing.T) {
+func TestCredentialPluginsFollowKuberc(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ kuberc, want string }{
 		"none may": {"apiVersion: kubectl.config.k8s.io/v1beta1\nkind: Preference\ncredentialPluginPolicy: DenyAll\n", "not allowed"},
@@ -227,26 +227,26 @@ func TestAProgramForCredentialsRunsAsKubectlAllows(t *testing.T) {
 			p := trusted(t, s, nil)
 			dir := t.TempDir()
 			plugin, kuberc := filepath.Join(dir, "plugin"), filepath.Join(dir, "kuberc")
-			answer := `{"kind":"ExecCredential","apiVersion":"client.authentication.k8s.io/v1","status":{"token":"given"}}`
-			if err := errors.Join(os.WriteFile(plugin, []byte("#!/bin/sh\necho '"+answer+"'\n"), 0o700), os.WriteFile(kuberc, []byte(c.kuberc), 0o600)); err != nil {
+			response := `{"kind":"ExecCredential","apiVersion":"client.authentication.k8s.io/v1","status":{"token":"given"}}`
+			if err := errors.Join(os.WriteFile(plugin, []byte("#!/bin/sh\necho '"+response+"'\n"), 0o700), os.WriteFile(kuberc, []byte(c.kuberc), 0o600)); err != nil {
 				t.Fatal(err)
 			}
 			p.Kubeconfig = kubeconfig(t, s, func(config *api.Config) {
 				config.AuthInfos["u"] = &api.AuthInfo{Exec: &api.ExecConfig{Command: plugin, APIVersion: "client.authentication.k8s.io/v1", InteractiveMode: api.NeverExecInteractiveMode}}
 			})
 			p.Getenv = env(map[string]string{"KUBERC": kuberc})
-			_, err := p.Open(t.Context(), now, trust.Wish{Context: "stage", Namespace: "shop", Tier: trust.Watch})
+			_, err := p.Open(t.Context(), now, trust.Request{Context: "stage", Namespace: "shop", Tier: trust.Watch})
 			if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
 				t.Errorf("%v, want %q", err, c.want)
 			}
-			if ran := slices.ContainsFunc(s.asked, func(a string) bool { return strings.HasSuffix(a, "Bearer given") }); ran != (c.want == "") {
-				t.Errorf("the server was asked %q", s.asked)
+			if ran := slices.ContainsFunc(s.requests, func(a string) bool { return strings.HasSuffix(a, "Bearer given") }); ran != (c.want == "") {
+				t.Errorf("the server was asked %q", s.requests)
 			}
 		})
 	}
 }
 
-func TestTheFileIsAPeoplesFile(t *testing.T) {
+func TestAddHandlesHandEditedFiles(t *testing.T) {
 	t.Parallel()
 	entry := "- context: stage\n  server: https://stage\n  ca: sha256:ab\n  uid: u\n  namespaces: [shop]\n  tier: watch\n  expires: \"2027-01-31\"\n"
 	head := "apiVersion: reckon/v1\nkind: Trust\nclusters:\n"
@@ -343,7 +343,7 @@ func TestTrustingAgainChangesOnlyTheNamedNamespaces(t *testing.T) {
 func TestEachNamespaceHasItsOwnTier(t *testing.T) {
 	t.Parallel()
 	p := trusted(t, newServer(t, "stage-uid"), nil)
-	c, err := p.Look(t.Context(), "stage")
+	c, err := p.Identify(t.Context(), "stage")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -352,7 +352,7 @@ func TestEachNamespaceHasItsOwnTier(t *testing.T) {
 		t.Fatal(err)
 	}
 	for namespace, allowed := range map[string]bool{"cart": true, "shop": false} {
-		access, err := p.Open(t.Context(), now, trust.Wish{Context: "stage", Namespace: namespace, Tier: trust.Template})
+		access, err := p.Open(t.Context(), now, trust.Request{Context: "stage", Namespace: namespace, Tier: trust.Template})
 		if (err == nil) != allowed || allowed && !slices.Equal(access.Namespaces, []string{"shop", "cart"}) {
 			t.Errorf("%s: access %+v, error %v", namespace, access, err)
 		}
@@ -362,7 +362,7 @@ func TestEachNamespaceHasItsOwnTier(t *testing.T) {
 func TestRBACIncludesBindingsAndAvoidsKubeSystem(t *testing.T) {
 	t.Parallel()
 	read := []string{"get", "list", "watch"}
-	rights := []trust.Right{
+	permissions := []trust.Permission{
 		{Namespace: "shop", Resource: "replicasets.apps", Verbs: read},
 		{Namespace: "shop", Resource: "rollouts.argoproj.io", Verbs: read},
 		{Namespace: "shop", Resource: "analysisruns.argoproj.io", Verbs: read},
@@ -373,7 +373,7 @@ func TestRBACIncludesBindingsAndAvoidsKubeSystem(t *testing.T) {
 		t.Fatal(err)
 	}
 	for file, subject := range map[string]*rbacv1.Subject{"roles.golden.yaml": nil, "roles-user.golden.yaml": &user} {
-		got, err := trust.RBAC(rights, subject)
+		got, err := trust.RBAC(permissions, subject)
 		if err != nil || strings.Contains(got, "namespace: kube-system") {
 			t.Errorf("%v\n%s", err, got)
 		}

@@ -25,9 +25,9 @@ type Catalogue struct {
 	// Drills lists the drills to include.
 	Drills []string `json:"drills"`
 	// KeyClaims lists the IDs of each scenario's most informative claims.
-	Tells map[string][]string `json:"tells"`
+	KeyClaims map[string][]string `json:"tells"`
 	// Cases lists the behaviors that the drills should cover.
-	Situations []Situation `json:"situations"`
+	Cases []CoverageCase `json:"situations"`
 	// Disagreements explains each difference between a recording and its prediction.
 	Disagreements []Explanation `json:"disagreements,omitempty"`
 
@@ -36,12 +36,12 @@ type Catalogue struct {
 }
 
 // CoverageCase is a behavior that a controller version may get wrong.
-type Situation struct {
+type CoverageCase struct {
 	What string `json:"what"`
 	// Rows lists the rows that cover the case, as "drill/row".
 	Rows []string `json:"rows,omitempty"`
 	// NotCovered describes what the rows do not cover, if anything.
-	Lacks string `json:"lacks,omitempty"`
+	NotCovered string `json:"lacks,omitempty"`
 }
 
 // Explanation gives the reason why some recordings differ from their prediction.
@@ -49,7 +49,7 @@ type Explanation struct {
 	Drill string   `json:"drill"`
 	Cells []string `json:"cells"`
 	// IDs lists the claims and guards that differ.
-	Of  []string `json:"of"`
+	IDs []string `json:"of"`
 	Why string   `json:"why"`
 	// Source is the upstream file, line and version that cause the difference.
 	Source string `json:"source"`
@@ -66,15 +66,15 @@ func Load(source string, text []byte) (*Catalogue, error) {
 		return nil, err
 	}
 	for i, name := range c.Drills {
-		t, err := planned(name, c.Component, c.Kubernetes)
+		t, err := planTable(name, c.Component, c.Kubernetes)
 		if err != nil {
 			return nil, doc.Root().Find("drills").Index(i).Errorf("%v", err)
 		}
 		t.rows = slices.DeleteFunc(t.rows, c.has)
 		c.tables = append(c.tables, t)
 	}
-	for i, s := range c.Situations {
-		if err := c.checkSituation(s, doc.Root().Find("situations").Index(i)); err != nil {
+	for i, s := range c.Cases {
+		if err := c.checkCase(s, doc.Root().Find("situations").Index(i)); err != nil {
 			return nil, err
 		}
 	}
@@ -83,14 +83,14 @@ func Load(source string, text []byte) (*Catalogue, error) {
 			return nil, err
 		}
 	}
-	return c, c.checkTells(doc.Root().Find("tells"))
+	return c, c.checkKeyClaims(doc.Root().Find("tells"))
 }
 
-func (c *Catalogue) checkSituation(s Situation, at strictyaml.Node) error {
+func (c *Catalogue) checkCase(s CoverageCase, at strictyaml.Node) error {
 	switch {
 	case s.What == "":
 		return at.Errorf("what is missing")
-	case len(s.Rows) == 0 && s.Lacks == "":
+	case len(s.Rows) == 0 && s.NotCovered == "":
 		return at.Errorf("rows or lacks is missing: what covers it, or why does nothing?")
 	}
 	for i, name := range s.Rows {
@@ -102,7 +102,7 @@ func (c *Catalogue) checkSituation(s Situation, at strictyaml.Node) error {
 }
 
 func (c *Catalogue) checkExplanation(e Explanation, at strictyaml.Node) error {
-	if len(e.Cells) == 0 || len(e.Of) == 0 || e.Why == "" || e.Source == "" {
+	if len(e.Cells) == 0 || len(e.IDs) == 0 || e.Why == "" || e.Source == "" {
 		return at.Errorf("expected cells, of, why and source")
 	}
 	i := slices.IndexFunc(c.tables, func(t table) bool { return t.drill == e.Drill })
@@ -123,14 +123,14 @@ func (c *Catalogue) checkExplanation(e Explanation, at strictyaml.Node) error {
 	return nil
 }
 
-func (c *Catalogue) checkTells(at strictyaml.Node) error {
+func (c *Catalogue) checkKeyClaims(at strictyaml.Node) error {
 	var names []string
 	for _, t := range c.tables {
 		for _, r := range t.rows {
 			names = append(names, r.scenario)
 		}
 	}
-	for name := range c.Tells {
+	for name := range c.KeyClaims {
 		if !slices.Contains(names, name) {
 			return at.Find(name).Errorf("no drill of the catalogue has the scenario %s%s", name, suggest.Hint(name, names))
 		}
@@ -189,7 +189,7 @@ func (r row) params() []byte {
 
 // planTable plans a drill and groups its cells into rows. Each upgrade cell gets its own row, with
 // an empty version.
-func planned(name, component string, kubernetes []string) (table, error) {
+func planTable(name, component string, kubernetes []string) (table, error) {
 	d, err := drills.Find(name)
 	if err != nil {
 		return table{}, err
@@ -208,7 +208,7 @@ func planned(name, component string, kubernetes []string) (table, error) {
 	t := table{drill: name}
 	for _, c := range cells {
 		version := c.Versions[component]
-		if len(c.Later[component]) > 0 {
+		if len(c.UpgradeVersions[component]) > 0 {
 			version = ""
 		}
 		if !slices.Contains(t.versions, version) {

@@ -33,7 +33,7 @@ const explained = list + `disagreements:
   source: rollout/trafficrouting.go:217 (v1.8.2)
 `
 
-func TestACatalogueSaysWhatItLacks(t *testing.T) {
+func TestLoadValidatesCatalogue(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ from, old, new, want string }{
 		"nothing":                {explained, "", "", ""},
@@ -58,7 +58,7 @@ func TestACatalogueSaysWhatItLacks(t *testing.T) {
 }
 
 // recorded returns a passing run of the subset cell on v1.8.2, after applying change.
-func recorded(t *testing.T, change func(*judge.Verdict)) []trackrecord.Recorded {
+func recorded(t *testing.T, change func(*judge.Verdict)) []trackrecord.Baseline {
 	t.Helper()
 	d, err := drills.LoadShipped("rollback-versions")
 	if err != nil {
@@ -71,7 +71,7 @@ func recorded(t *testing.T, change func(*judge.Verdict)) []trackrecord.Recorded 
 	i := slices.IndexFunc(p.Cells, func(c plan.Cell) bool {
 		return c.Name == "rollback-window[argo-rollouts=v1.8.2,routing=subsets]"
 	})
-	v, err := trackrecord.Foretold(p.Cells[i])
+	v, err := trackrecord.PredictedVerdict(p.Cells[i])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,7 +81,7 @@ func recorded(t *testing.T, change func(*judge.Verdict)) []trackrecord.Recorded 
 	}
 	v.Guards[0].Worst, v.Guards[0].Status = v.Guards[0].Expected, judge.Broken
 	change(&v)
-	return []trackrecord.Recorded{{Dir: "baselines/it", Verdict: v}}
+	return []trackrecord.Baseline{{Dir: "baselines/it", Verdict: v}}
 }
 
 func asPredicted(*judge.Verdict) {}
@@ -95,7 +95,7 @@ func worst(value float64, s judge.Status) func(*judge.Verdict) {
 	return func(v *judge.Verdict) { v.Guards[0].Worst, v.Guards[0].Status = &value, s }
 }
 
-func TestThePageHasWhatWasRecordedAndNothingElse(t *testing.T) {
+func TestWriteShowsOnlyMatchingRecordings(t *testing.T) {
 	t.Parallel()
 	const (
 		one = "weights 0 → 100 → 0; exposure 100, first at 1 available; **overload 20**"
@@ -103,7 +103,7 @@ func TestThePageHasWhatWasRecordedAndNothingElse(t *testing.T) {
 	)
 	for name, c := range map[string]struct {
 		list     string
-		recorded []trackrecord.Recorded
+		recorded []trackrecord.Baseline
 		want     []string
 	}{
 		"no recording": {list, nil, []string{
@@ -141,12 +141,12 @@ func TestThePageHasWhatWasRecordedAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestWhatDiffersIsExplainedAndNothingElse(t *testing.T) {
+func TestExplanationsMustMatchMismatches(t *testing.T) {
 	t.Parallel()
 	const cell = "rollback-window[argo-rollouts=v1.8.2,routing=subsets] of rollback-versions"
 	for name, c := range map[string]struct {
 		list     string
-		recorded []trackrecord.Recorded
+		recorded []trackrecord.Baseline
 		want     string
 	}{
 		"a claim that broke":                     {list, recorded(t, broken), cell + `: exposure was predicted as "100, first at 2 available" and observed as "100, first at 1 | 2": disagreements has no explanation of it`},
@@ -171,7 +171,7 @@ func TestWhatDiffersIsExplainedAndNothingElse(t *testing.T) {
 
 // The weights change at different steps in different versions, so each group of versions has its
 // own claim.
-func TestClaimsOfSomeVersionsTellThemApart(t *testing.T) {
+func TestVersionSpecificClaimsSeparateVersions(t *testing.T) {
 	t.Parallel()
 	got, err := page(t, `component: argo-rollouts
 drills: [rollouts-catalogue-a]
@@ -194,7 +194,7 @@ situations: []
 }
 
 // Links use the anchors of the track record's headings.
-func TestRowsLeadToTheReportsThatTheyShow(t *testing.T) {
+func TestRowsLinkToIssues(t *testing.T) {
 	t.Parallel()
 	issues, err := trackrecord.Load("issues.yaml", []byte(`issues:
 - url: https://github.com/argoproj/argo-rollouts/pull/3941
@@ -218,7 +218,7 @@ func TestRowsLeadToTheReportsThatTheyShow(t *testing.T) {
 	}
 }
 
-func page(t *testing.T, list string, recorded []trackrecord.Recorded, issues ...trackrecord.Issue) (string, error) {
+func page(t *testing.T, list string, recorded []trackrecord.Baseline, issues ...trackrecord.Issue) (string, error) {
 	t.Helper()
 	c, err := catalogue.Load("x.yaml", []byte(list))
 	if err != nil {

@@ -7,10 +7,10 @@ import (
 )
 
 // rowResults holds a row's results in version order.
-type lineUp []square
+type rowResults []cellResult
 
 // ids returns first, followed by the IDs of all other claims and guards.
-func (l lineUp) ids(first []string) []string {
+func (l rowResults) ids(first []string) []string {
 	out := slices.Clone(first)
 	for _, s := range l {
 		for _, id := range s.ids() {
@@ -24,32 +24,32 @@ func (l lineUp) ids(first []string) []string {
 
 // partition encodes which versions have the same prediction for id. For each version it lists the
 // index of the first version with an equal prediction.
-func (l lineUp) kind(id string) string {
+func (l rowResults) partition(id string) string {
 	var out strings.Builder
 	for _, s := range l {
 		text := s.predicted(id)
-		fmt.Fprint(&out, slices.IndexFunc(l, func(other square) bool { return other.predicted(id) == text }), " ")
+		fmt.Fprint(&out, slices.IndexFunc(l, func(other cellResult) bool { return other.predicted(id) == text }), " ")
 	}
 	return out.String()
 }
 
 // trivialPartition returns the partition in which all versions agree.
-func (l lineUp) same() string { return strings.Repeat("0 ", len(l)) }
+func (l rowResults) trivialPartition() string { return strings.Repeat("0 ", len(l)) }
 
 // distinguishingIDs returns a small set of claims and guards that separates all different
 // predictions of the row. It prefers IDs that every version has. An ID that only some versions have
 // is accompanied by its counterparts in the other versions.
-func (l lineUp) apart(tells []string) []string {
-	all := l.ids(tells)
+func (l rowResults) distinguishingIDs(keyClaims []string) []string {
+	all := l.ids(keyClaims)
 	made := func(id string) bool {
-		return !slices.ContainsFunc(l, func(s square) bool { return s.predicted(id) == "" })
+		return !slices.ContainsFunc(l, func(s cellResult) bool { return s.predicted(id) == "" })
 	}
 	var out []string
-	known := map[string]bool{l.same(): true}
+	known := map[string]bool{l.trivialPartition(): true}
 	classes := make([]string, len(l))
 	for _, everywhere := range []bool{true, false} {
 		for _, id := range all {
-			kind := l.kind(id)
+			kind := l.partition(id)
 			if made(id) != everywhere {
 				continue
 			}
@@ -57,7 +57,7 @@ func (l lineUp) apart(tells []string) []string {
 				classes = refined
 				known[kind] = true
 				out = append(out, id)
-			} else if !everywhere && kind != l.same() && known[kind] && l.fills(out, id, kind) {
+			} else if !everywhere && kind != l.trivialPartition() && known[kind] && l.fills(out, id, kind) {
 				out = append(out, id)
 			}
 		}
@@ -67,9 +67,9 @@ func (l lineUp) apart(tells []string) []string {
 
 // fills reports whether id has a prediction for a version for which no chosen ID with the same
 // partition has one.
-func (l lineUp) fills(chosen []string, id, kind string) bool {
+func (l rowResults) fills(chosen []string, id, kind string) bool {
 	for _, s := range l {
-		has := slices.ContainsFunc(chosen, func(c string) bool { return l.kind(c) == kind && s.predicted(c) != "" })
+		has := slices.ContainsFunc(chosen, func(c string) bool { return l.partition(c) == kind && s.predicted(c) != "" })
 		if !has && s.predicted(id) != "" {
 			return true
 		}

@@ -10,13 +10,13 @@ import (
 )
 
 // versionGroup holds the results of a row's versions that behave the same.
-type answer lineUp
+type versionGroup rowResults
 
 // groups groups a row's versions that agree on the claims and guards listed in apart.
-func (l lineUp) answers(apart []string) []answer {
-	var out []answer
+func (l rowResults) groups(apart []string) []versionGroup {
+	var out []versionGroup
 	for _, s := range l {
-		i := slices.IndexFunc(out, func(a answer) bool { return a[0].likeIn(s, apart) })
+		i := slices.IndexFunc(out, func(a versionGroup) bool { return a[0].equalIn(s, apart) })
 		if i < 0 {
 			i, out = len(out), append(out, nil)
 		}
@@ -27,30 +27,30 @@ func (l lineUp) answers(apart []string) []answer {
 
 // equalIn reports whether two results have the same predictions for ids, the same mismatches and
 // the same exceeded guards, and whether both or neither were run.
-func (s square) likeIn(other square, ids []string) bool {
+func (s cellResult) equalIn(other cellResult, ids []string) bool {
 	return !slices.ContainsFunc(ids, func(id string) bool { return s.predicted(id) != other.predicted(id) }) &&
 		slices.Equal(s.differs(), other.differs()) && slices.Equal(s.unsafe(), other.unsafe()) && len(s.runs) > 0 == (len(other.runs) > 0)
 }
 
 // versions lists the group's versions, or returns "all" if it covers the whole row.
-func (a answer) versions(component string, of int) string {
+func (a versionGroup) versions(component string, of int) string {
 	if len(a) == of && of > 1 {
 		return "all"
 	}
 	var out []string
 	for _, s := range a {
-		out = append(out, strings.Join(append([]string{s.cell.Versions[component]}, s.cell.Later[component]...), " → "))
+		out = append(out, strings.Join(append([]string{s.cell.Versions[component]}, s.cell.UpgradeVersions[component]...), " → "))
 	}
 	return strings.Join(out, ", ")
 }
 
 // describe formats the group's behavior: the given claims, the exceeded guards and any mismatches.
-func (a answer) words(ids []string) string {
+func (a versionGroup) describe(ids []string) string {
 	var out []string
 	s := a[0]
 	for _, id := range ids {
 		if text := s.predicted(id); text != "" && !slices.Contains(s.unsafe(), id) {
-			out = append(out, trackrecord.Escaped(id+" "+text)+s.otherwise(id))
+			out = append(out, trackrecord.EscapeCell(id+" "+text)+s.observedSuffix(id))
 		}
 	}
 	for _, id := range s.unsafe() {
@@ -60,23 +60,23 @@ func (a answer) words(ids []string) string {
 		out = append(out, trackrecord.NotRun)
 	}
 	if ids := s.differs(); len(ids) > 0 {
-		out = append(out, fmt.Sprintf("%s [not as predicted](#where-they-differ)", trackrecord.Escaped(strings.Join(ids, ", "))))
+		out = append(out, fmt.Sprintf("%s [not as predicted](#where-they-differ)", trackrecord.EscapeCell(strings.Join(ids, ", "))))
 	}
 	return strings.Join(out, "; ")
 }
 
 // worst returns a guard's worst value across the group's versions.
-func (a answer) worst(id string) float64 {
+func (a versionGroup) worst(id string) float64 {
 	var out float64
 	for _, s := range a {
-		v := s.told.Verdict
+		v := s.representative.Verdict
 		out = max(out, *s.worst(v.Guards[guardAt(v, id)]))
 	}
 	return out
 }
 
 // worst returns a guard's observed worst value, or the predicted one if the cell was not run.
-func (s square) worst(g judge.GuardResult) *float64 {
+func (s cellResult) worst(g judge.GuardResult) *float64 {
 	if len(s.runs) == 0 {
 		return g.Expected
 	}

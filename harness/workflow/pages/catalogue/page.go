@@ -34,14 +34,14 @@ var titles = map[string]string{scenario.ArgoRollouts: "Argo Rollouts", scenario.
 // page is a catalogue with the results of its cells.
 type page struct {
 	*Catalogue
-	lines  map[string]lineUp // by drill and row
+	lines  map[string]rowResults // by drill and row
 	issues []trackrecord.Issue
 }
 
 // Write writes the catalogue as Markdown, with links to the issues that its cells reproduce. It
 // fails if a mismatch has no explanation or an explanation has no mismatch.
-func (c *Catalogue) Write(w io.Writer, recorded []trackrecord.Recorded, issues []trackrecord.Issue) error {
-	p := page{c, map[string]lineUp{}, issues}
+func (c *Catalogue) Write(w io.Writer, recorded []trackrecord.Baseline, issues []trackrecord.Issue) error {
+	p := page{c, map[string]rowResults{}, issues}
 	for _, t := range c.tables {
 		for _, r := range t.rows {
 			for _, version := range t.versions {
@@ -49,7 +49,7 @@ func (c *Catalogue) Write(w io.Writer, recorded []trackrecord.Recorded, issues [
 				if !ok {
 					continue
 				}
-				s, err := squareOf(cell, recorded)
+				s, err := resultOf(cell, recorded)
 				if err != nil {
 					return fmt.Errorf("%s of %s: %w", cell.Name, t.drill, err)
 				}
@@ -57,7 +57,7 @@ func (c *Catalogue) Write(w io.Writer, recorded []trackrecord.Recorded, issues [
 			}
 		}
 	}
-	if err := errors.Join(p.explained(), p.told()); err != nil {
+	if err := errors.Join(p.checkExplanations(), p.checkKeyClaimsExist()); err != nil {
 		return err
 	}
 	var b strings.Builder
@@ -77,10 +77,10 @@ func (c *Catalogue) Write(w io.Writer, recorded []trackrecord.Recorded, issues [
 func key(t table, r row) string { return t.drill + "/" + r.name }
 
 // checkKeyClaimsExist rejects key claims that no cell of their scenario has.
-func (p page) told() error {
+func (p page) checkKeyClaimsExist() error {
 	var errs []error
-	for name, ids := range p.Tells {
-		made := lineUp{}
+	for name, ids := range p.KeyClaims {
+		made := rowResults{}
 		for _, l := range p.lines {
 			if l[0].cell.Scenario == name {
 				made = append(made, l...)
@@ -97,12 +97,12 @@ func (p page) told() error {
 }
 
 // checkExplanations checks that the explanations cover exactly the mismatches.
-func (p page) explained() error {
+func (p page) checkExplanations() error {
 	var errs []error
 	explained := map[string]bool{}
 	for _, e := range p.Disagreements {
 		for _, cell := range e.Cells {
-			for _, id := range e.Of {
+			for _, id := range e.IDs {
 				explained[e.Drill+"/"+cell+"/"+id] = true
 			}
 		}
@@ -122,7 +122,7 @@ func (p page) explained() error {
 	}
 	for _, e := range p.Disagreements {
 		for _, cell := range e.Cells {
-			for _, id := range e.Of {
+			for _, id := range e.IDs {
 				if explained[e.Drill+"/"+cell+"/"+id] {
 					errs = append(errs, fmt.Errorf("disagreements explains %s of %s of %s, where no recording differs from its prediction", id, cell, e.Drill))
 				}
@@ -153,14 +153,16 @@ func (p page) summary(b *strings.Builder) {
 	fmt.Fprintf(b, "%d cells in %d rows, %d of them with versions that differ. Recorded: %d; as predicted: %d; otherwise: %d.\n\n", cells, rows, apart, run, run-differ, differ)
 }
 
-func (p page) differ(l lineUp) bool { return len(l.apart(p.Tells[l[0].cell.Scenario])) > 0 }
+func (p page) differ(l rowResults) bool {
+	return len(l.distinguishingIDs(p.KeyClaims[l[0].cell.Scenario])) > 0
+}
 
 // section holds the rows of one scenario.
 type section struct {
 	scenario string
 	drills   []string
 	rows     []string // their names, without the scenario
-	lines    []lineUp
+	lines    []rowResults
 }
 
 // sections groups the rows by scenario, in drill order.
@@ -185,13 +187,13 @@ func (p page) sections() []section {
 // label returns the bracketed part of a cell's name, or "defaults".
 func label(cell string) string {
 	_, rest, _ := strings.Cut(cell, "[")
-	return cmp.Or(trackrecord.Escaped(strings.TrimSuffix(rest, "]")), "defaults")
+	return cmp.Or(trackrecord.EscapeCell(strings.TrimSuffix(rest, "]")), "defaults")
 }
 
 // index writes the table of contents.
 func (p page) index(b *strings.Builder, sections []section) {
-	trackrecord.Row(b, "Scenario", "What it does", "Cells", "Versions differ in")
-	trackrecord.Rule(b, 4)
+	trackrecord.WriteRow(b, "Scenario", "What it does", "Cells", "Versions differ in")
+	trackrecord.WriteHeaderRule(b, 4)
 	for _, s := range sections {
 		differ := 0
 		for _, l := range s.lines {
@@ -199,7 +201,7 @@ func (p page) index(b *strings.Builder, sections []section) {
 				differ++
 			}
 		}
-		trackrecord.Row(b, fmt.Sprintf("[%s](#%s)", s.scenario, s.scenario), s.summary(), fmt.Sprint(len(s.rows)), fmt.Sprint(differ))
+		trackrecord.WriteRow(b, fmt.Sprintf("[%s](#%s)", s.scenario, s.scenario), s.summary(), fmt.Sprint(len(s.rows)), fmt.Sprint(differ))
 	}
 }
 
@@ -218,24 +220,24 @@ func (p page) section(b *strings.Builder, s section) {
 		recorded = append(recorded, fmt.Sprintf("[%s](baselines/%s)", drill, drill))
 	}
 	fmt.Fprintf(b, "\n## %s\n\n%s Recordings: %s.\n\n", s.scenario, sentence(s.summary()), strings.Join(recorded, ", "))
-	trackrecord.Row(b, "Cell", "Versions", "What they do")
-	trackrecord.Rule(b, 3)
+	trackrecord.WriteRow(b, "Cell", "Versions", "What they do")
+	trackrecord.WriteHeaderRule(b, 3)
 	for i, name := range s.rows {
-		l, tells := s.lines[i], p.Tells[s.scenario]
-		apart := l.apart(tells)
-		name += p.shown(l)
-		for _, a := range l.answers(apart) {
-			trackrecord.Row(b, name, a.versions(p.Component, len(l)), a.words(union(tells, apart)))
+		l, keyClaims := s.lines[i], p.KeyClaims[s.scenario]
+		apart := l.distinguishingIDs(keyClaims)
+		name += p.issueLinks(l)
+		for _, a := range l.groups(apart) {
+			trackrecord.WriteRow(b, name, a.versions(p.Component, len(l)), a.describe(union(keyClaims, apart)))
 			name = "" // only on the row's first line
 		}
 	}
 }
 
 // issueLinks returns links to the issues that a row reproduces.
-func (p page) shown(l lineUp) string {
+func (p page) issueLinks(l rowResults) string {
 	var out strings.Builder
 	for _, issue := range p.issues {
-		if slices.ContainsFunc(l, func(s square) bool { return issue.Has(s.cell) }) {
+		if slices.ContainsFunc(l, func(s cellResult) bool { return issue.HasCell(s.cell) }) {
 			out.WriteString(" " + issue.Link())
 		}
 	}
@@ -263,29 +265,29 @@ func (p page) differences(b *strings.Builder) {
 		b.WriteString("Nowhere: every committed recording is as predicted.\n")
 		return
 	}
-	trackrecord.Row(b, "Cells", "Of", "Why", "Source")
-	trackrecord.Rule(b, 4)
+	trackrecord.WriteRow(b, "Cells", "Of", "Why", "Source")
+	trackrecord.WriteHeaderRule(b, 4)
 	for _, e := range p.Disagreements {
-		trackrecord.Row(b, trackrecord.Escaped(strings.Join(e.Cells, "; ")+" of "+e.Drill), trackrecord.Escaped(strings.Join(e.Of, ", ")),
-			trackrecord.Escaped(e.Why), "`"+trackrecord.Escaped(e.Source)+"`")
+		trackrecord.WriteRow(b, trackrecord.EscapeCell(strings.Join(e.Cells, "; ")+" of "+e.Drill), trackrecord.EscapeCell(strings.Join(e.IDs, ", ")),
+			trackrecord.EscapeCell(e.Why), "`"+trackrecord.EscapeCell(e.Source)+"`")
 	}
 }
 
 // coverage writes which rows cover each case, and what is not covered.
 func (p page) coverage(b *strings.Builder) {
-	if len(p.Situations) == 0 {
+	if len(p.Cases) == 0 {
 		return
 	}
 	b.WriteString("\n## By situation\n\n")
-	trackrecord.Row(b, "Situation", "Cells", "Not covered")
-	trackrecord.Rule(b, 3)
-	for _, s := range p.Situations {
-		trackrecord.Row(b, trackrecord.Escaped(s.What), cmp.Or(by(s.Rows), "none"), trackrecord.Escaped(s.Lacks))
+	trackrecord.WriteRow(b, "Situation", "Cells", "Not covered")
+	trackrecord.WriteHeaderRule(b, 3)
+	for _, s := range p.Cases {
+		trackrecord.WriteRow(b, trackrecord.EscapeCell(s.What), cmp.Or(listByScenario(s.Rows), "none"), trackrecord.EscapeCell(s.NotCovered))
 	}
 }
 
 // listByScenario lists row labels grouped by scenario.
-func by(rows []string) string {
+func listByScenario(rows []string) string {
 	var out strings.Builder
 	last := ""
 	for _, name := range rows {

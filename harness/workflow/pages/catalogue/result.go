@@ -10,29 +10,29 @@ import (
 )
 
 // cellResult is one cell with its recordings.
-type square struct {
+type cellResult struct {
 	cell plan.Cell
 	// runs is empty if the cell was not run.
-	runs []trackrecord.Recorded
+	runs []trackrecord.Baseline
 	// representative is the run to display: the first that differs from its prediction, or else the
 	// first. If the cell was not run, it holds only the prediction.
-	told trackrecord.Recorded
+	representative trackrecord.Baseline
 }
 
-func squareOf(c plan.Cell, recorded []trackrecord.Recorded) (square, error) {
-	s := square{cell: c, runs: trackrecord.Of(c, recorded)}
+func resultOf(c plan.Cell, recorded []trackrecord.Baseline) (cellResult, error) {
+	s := cellResult{cell: c, runs: trackrecord.BaselinesOf(c, recorded)}
 	if len(s.runs) == 0 {
-		v, err := trackrecord.Foretold(c)
-		s.told.Verdict = v
+		v, err := trackrecord.PredictedVerdict(c)
+		s.representative.Verdict = v
 		return s, err
 	}
-	i := slices.IndexFunc(s.runs, func(r trackrecord.Recorded) bool { return len(disagreements(r.Verdict)) > 0 })
-	s.told = s.runs[max(i, 0)]
+	i := slices.IndexFunc(s.runs, func(r trackrecord.Baseline) bool { return len(disagreements(r.Verdict)) > 0 })
+	s.representative = s.runs[max(i, 0)]
 	return s, nil
 }
 
 // differs returns the IDs of the claims and guards that differed from the prediction in any run.
-func (s square) differs() []string {
+func (s cellResult) differs() []string {
 	var out []string
 	for _, r := range s.runs {
 		for _, id := range disagreements(r.Verdict) {
@@ -46,7 +46,7 @@ func (s square) differs() []string {
 
 // outcomeID is the ID reported for an inconclusive or invalid run if no claim or guard accounts for
 // it.
-const theRun = "outcome"
+const outcomeID = "outcome"
 
 // disagreements returns the IDs of a run's claims that did not hold and of its guards that
 // contradict the prediction. A guard that was exceeded by less than predicted is not a
@@ -64,7 +64,7 @@ func disagreements(v judge.Verdict) []string {
 		}
 	}
 	if len(out) == 0 && v.Outcome != judge.Pass && v.Outcome != judge.Fail {
-		out = append(out, theRun)
+		out = append(out, outcomeID)
 	}
 	return out
 }
@@ -79,8 +79,8 @@ func surprising(g judge.GuardResult) bool {
 }
 
 // predicted returns the predicted value of a claim or guard, or "" if there is none.
-func (s square) predicted(id string) string {
-	v := s.told.Verdict
+func (s cellResult) predicted(id string) string {
+	v := s.representative.Verdict
 	if i := claimAt(v, id); i >= 0 {
 		return v.Claims[i].Predicted
 	}
@@ -91,8 +91,8 @@ func (s square) predicted(id string) string {
 }
 
 // observed returns the observed value of a claim or guard, or "" if there is none.
-func (s square) observed(id string) string {
-	v := s.told.Verdict
+func (s cellResult) observed(id string) string {
+	v := s.representative.Verdict
 	if i := claimAt(v, id); i >= 0 {
 		return v.Claims[i].Observed
 	}
@@ -103,18 +103,18 @@ func (s square) observed(id string) string {
 }
 
 // observedSuffix returns ", observed ..." for a claim that did not hold, and "" otherwise.
-func (s square) otherwise(id string) string {
-	i := claimAt(s.told.Verdict, id)
-	if i < 0 || s.predicted(id) == s.observed(id) || len(s.runs) == 0 || s.told.Verdict.Claims[i].Status == judge.Held {
+func (s cellResult) observedSuffix(id string) string {
+	i := claimAt(s.representative.Verdict, id)
+	if i < 0 || s.predicted(id) == s.observed(id) || len(s.runs) == 0 || s.representative.Verdict.Claims[i].Status == judge.Held {
 		return ""
 	}
-	return ", observed " + trackrecord.Escaped(s.observed(id))
+	return ", observed " + trackrecord.EscapeCell(s.observed(id))
 }
 
 // unsafe returns the IDs of the exceeded guards. It uses the prediction if the cell was not run.
-func (s square) unsafe() []string {
+func (s cellResult) unsafe() []string {
 	var out []string
-	for _, g := range s.told.Verdict.Guards {
+	for _, g := range s.representative.Verdict.Guards {
 		if worst := s.worst(g); worst != nil && *worst > g.Limit {
 			out = append(out, g.ID)
 		}
@@ -123,12 +123,12 @@ func (s square) unsafe() []string {
 }
 
 // ids returns the IDs of all claims, followed by those of all guards.
-func (s square) ids() []string {
+func (s cellResult) ids() []string {
 	var out []string
-	for _, c := range s.told.Verdict.Claims {
+	for _, c := range s.representative.Verdict.Claims {
 		out = append(out, c.ID)
 	}
-	for _, g := range s.told.Verdict.Guards {
+	for _, g := range s.representative.Verdict.Guards {
 		out = append(out, g.ID)
 	}
 	return out

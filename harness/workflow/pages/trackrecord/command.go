@@ -14,7 +14,7 @@ import (
 
 // ReproduceCommand returns the command line that runs only this cell, with its versions and
 // non-default parameters.
-func Command(c plan.Cell) (string, error) {
+func ReproduceCommand(c plan.Cell) (string, error) {
 	s, params, err := c.Load()
 	if err != nil {
 		return "", err
@@ -23,7 +23,7 @@ func Command(c plan.Cell) (string, error) {
 	if c.Provider != cluster.Default {
 		words = append(words, "--provider", c.Provider)
 	}
-	chosen := scenario.Versioned(s, cluster.Offered(c.Provider))
+	chosen := scenario.VersionedComponents(s, cluster.CapabilitiesOf(c.Provider))
 	for _, component := range slices.Sorted(maps.Keys(c.Versions)) {
 		if component == scenario.Kubernetes {
 			words = append(words, "--kubernetes", c.Versions[component])
@@ -34,8 +34,8 @@ func Command(c plan.Cell) (string, error) {
 		}
 		words = append(words, "--version", component+"="+c.Versions[component])
 	}
-	for _, set := range scenario.Changed(s.Defaults(), params) {
-		if name, _, _ := strings.Cut(set, "="); !ofManifest(params, name) {
+	for _, set := range scenario.ChangedParams(s.Defaults(), params) {
+		if name, _, _ := strings.Cut(set, "="); !isFromManifest(params, name) {
 			words = append(words, "--set", quote(set))
 		}
 	}
@@ -44,12 +44,12 @@ func Command(c plan.Cell) (string, error) {
 
 // isFromManifest reports whether a parameter's value comes from the Rollout manifest, which the
 // command already names.
-func ofManifest(params any, name string) bool {
-	holder, ok := params.(rolloutspec.Holder)
-	if !ok || holder.Source().Subject == nil {
+func isFromManifest(params any, name string) bool {
+	holder, ok := params.(rolloutspec.ManifestHolder)
+	if !ok || holder.Source().UserRollout == nil {
 		return false
 	}
-	_, ok = holder.Source().Subject.Fields[name]
+	_, ok = holder.Source().UserRollout.Fields[name]
 	return ok
 }
 

@@ -40,12 +40,12 @@ const indexTail = `
 
 // WriteIndex writes a Markdown index of the recordings. It fails if a recording's cell is no longer
 // in its drill.
-func Index(w io.Writer, recorded []Recorded) error {
+func WriteIndex(w io.Writer, recorded []Baseline) error {
 	var b strings.Builder
 	b.WriteString(indexHead)
-	Row(&b, "Folder", "Drill", "Recordings", "As predicted")
-	Rule(&b, 4)
-	plans := plans{}
+	WriteRow(&b, "Folder", "Drill", "Recordings", "As predicted")
+	WriteHeaderRule(&b, 4)
+	plans := planCache{}
 	for _, drill := range drillsOf(recorded) {
 		d, err := drills.LoadShipped(drill)
 		if err != nil {
@@ -56,21 +56,21 @@ func Index(w io.Writer, recorded []Recorded) error {
 			if r.Verdict.Drill != drill {
 				continue
 			}
-			if _, err := plans.cell(Run{Drill: drill, Kubernetes: chosenKubernetes(r.Verdict), Cell: r.Verdict.Cell}); err != nil {
+			if _, err := plans.cell(IssueCell{Drill: drill, Kubernetes: chosenKubernetes(r.Verdict), Cell: r.Verdict.Cell}); err != nil {
 				return fmt.Errorf("%s: %w", r.Dir, err)
 			}
 			if all++; r.Verdict.Outcome == judge.Pass {
 				held++
 			}
 		}
-		Row(&b, fmt.Sprintf("[%s](%s)", drill, drill), Escaped(d.Metadata.Summary), fmt.Sprint(all), fmt.Sprint(held))
+		WriteRow(&b, fmt.Sprintf("[%s](%s)", drill, drill), EscapeCell(d.Metadata.Summary), fmt.Sprint(all), fmt.Sprint(held))
 	}
 	b.WriteString(indexTail)
 	_, err := io.WriteString(w, b.String())
 	return err
 }
 
-func drillsOf(recorded []Recorded) []string {
+func drillsOf(recorded []Baseline) []string {
 	var out []string
 	for _, r := range recorded {
 		out = append(out, r.Verdict.Drill)

@@ -14,8 +14,8 @@ import (
 // Issue is one public bug report.
 type Issue struct {
 	// URL links to the report, and Summary describes it in one sentence.
-	URL   string `json:"url"`
-	About string `json:"about"`
+	URL     string `json:"url"`
+	Summary string `json:"about"`
 	// Bad and Good are the affected and unaffected versions according to the report.
 	Bad  string `json:"bad"`
 	Good string `json:"good"`
@@ -23,17 +23,17 @@ type Issue struct {
 	// report.
 	Source string `json:"source,omitempty"`
 	// Runs lists the cells that reproduce the issue, if any.
-	Runs []Run `json:"runs,omitempty"`
+	Runs []IssueCell `json:"runs,omitempty"`
 }
 
 // IssueCell names a cell that reproduces an issue, and its relevant claims and guards.
-type Run struct {
+type IssueCell struct {
 	Drill string `json:"drill"`
 	// Kubernetes overrides the drill's version, which then appears in the cell's name.
 	Kubernetes string `json:"kubernetes,omitempty"`
 	Cell       string `json:"cell"`
 	// ResultIDs lists the IDs of the claims and guards to display.
-	Shows []string `json:"shows"`
+	ResultIDs []string `json:"shows"`
 
 	// cell is set by Load.
 	cell plan.Cell
@@ -51,10 +51,10 @@ func Load(source string, text []byte) ([]Issue, error) {
 	if err := doc.Decode(&list); err != nil {
 		return nil, err
 	}
-	plans := plans{}
+	plans := planCache{}
 	for i, issue := range list.Issues {
 		at := doc.Root().Find("issues").Index(i)
-		for field, value := range map[string]string{"url": issue.URL, "about": issue.About, "bad": issue.Bad, "good": issue.Good} {
+		for field, value := range map[string]string{"url": issue.URL, "about": issue.Summary, "bad": issue.Bad, "good": issue.Good} {
 			if value == "" {
 				return nil, at.Errorf("%s is missing", field)
 			}
@@ -64,7 +64,7 @@ func Load(source string, text []byte) ([]Issue, error) {
 			if run.cell, err = plans.cell(*run); err != nil {
 				return nil, at.Find("runs").Index(j).Errorf("%v", err)
 			}
-			if len(run.Shows) == 0 {
+			if len(run.ResultIDs) == 0 {
 				return nil, at.Find("runs").Index(j).Errorf("shows is missing: which claims and guards are about the issue?")
 			}
 		}
@@ -74,10 +74,10 @@ func Load(source string, text []byte) ([]Issue, error) {
 
 // planCache caches plans by drill and Kubernetes version, because some drills have hundreds of
 // cells.
-type plans map[[2]string]*plan.Plan
+type planCache map[[2]string]*plan.Plan
 
 // cell finds r in its drill's current plan.
-func (p plans) cell(r Run) (plan.Cell, error) {
+func (p planCache) cell(r IssueCell) (plan.Cell, error) {
 	of := [2]string{r.Drill, r.Kubernetes}
 	if p[of] == nil {
 		d, err := drills.Find(r.Drill)

@@ -3,16 +3,16 @@ package trackrecord
 import "strings"
 
 // EscapeCell escapes text for a Markdown table cell.
-func Escaped(text string) string {
+func EscapeCell(text string) string {
 	return strings.NewReplacer("|", `\|`, "\n", " ").Replace(text)
 }
 
 // WriteRow writes one row of a Markdown table. It does not escape the cells.
-func Row(b *strings.Builder, cells ...string) {
+func WriteRow(b *strings.Builder, cells ...string) {
 	b.WriteString("| " + strings.Join(cells, " | ") + " |\n")
 }
 
 // WriteHeaderRule writes the separator below a Markdown table's header.
-func Rule(b *strings.Builder, columns int) {
+func WriteHeaderRule(b *strings.Builder, columns int) {
 	b.WriteString("|" + strings.Repeat(" --- |", columns) + "\n")
 }

@@ -10,20 +10,20 @@ import (
 )
 
 // Baseline is a committed recording: its verdict and its directory, relative to the generated page.
-type Recorded struct {
+type Baseline struct {
 	Dir     string
 	Verdict judge.Verdict
 }
 
 // BaselinesOf returns the recordings of a cell, sorted by repetition.
-func Of(c plan.Cell, recorded []Recorded) []Recorded {
-	var out []Recorded
+func BaselinesOf(c plan.Cell, recorded []Baseline) []Baseline {
+	var out []Baseline
 	for _, r := range recorded {
 		if v := r.Verdict; v.Drill == c.Drill && v.Cell == c.Name && v.Scenario == c.Scenario && sameVersions(c, v) {
 			out = append(out, r)
 		}
 	}
-	slices.SortStableFunc(out, func(a, b Recorded) int { return a.Verdict.Repetition - b.Verdict.Repetition })
+	slices.SortStableFunc(out, func(a, b Baseline) int { return a.Verdict.Repetition - b.Verdict.Repetition })
 	return out
 }
 
@@ -31,10 +31,10 @@ func Of(c plan.Cell, recorded []Recorded) []Recorded {
 // matches unless the cell tests it, because recordings outlive a change of the default.
 func sameVersions(c plan.Cell, v judge.Verdict) bool {
 	for _, component := range v.Components {
-		if component.Name == scenario.Kubernetes && !c.AboutKubernetes() {
+		if component.Name == scenario.Kubernetes && !c.TestsKubernetesVersion() {
 			continue
 		}
-		if want, ok := c.Versions[component.Name]; ok && want != component.Version && !slices.Contains(c.Later[component.Name], component.Version) {
+		if want, ok := c.Versions[component.Name]; ok && want != component.Version && !slices.Contains(c.UpgradeVersions[component.Name], component.Version) {
 			return false
 		}
 	}
@@ -43,12 +43,12 @@ func sameVersions(c plan.Cell, v judge.Verdict) bool {
 
 // PredictedVerdict returns a verdict with predictions but no observations, for a cell that was not
 // run.
-func Foretold(c plan.Cell) (judge.Verdict, error) {
+func PredictedVerdict(c plan.Cell) (judge.Verdict, error) {
 	s, params, err := c.Load()
 	if err != nil {
 		return judge.Verdict{}, err
 	}
-	p, err := s.Predict(scenario.Input{Params: params, Versions: plan.ModelVersions(c.Versions), On: cluster.Offered(c.Provider), Guards: c.Guards})
+	p, err := s.Predict(scenario.Input{Params: params, Versions: plan.ModelVersions(c.Versions), Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: c.Guards})
 	if err != nil {
 		return judge.Verdict{}, err
 	}

@@ -26,13 +26,13 @@ Made of [public-issues.yaml](public-issues.yaml) and of the verdicts in [baselin
 const NotRun = "not run"
 
 // Write writes the issues and their cells as Markdown. Cells without a recording are marked NotRun.
-func Write(w io.Writer, issues []Issue, recorded []Recorded) error {
+func Write(w io.Writer, issues []Issue, recorded []Baseline) error {
 	var b strings.Builder
 	b.WriteString(head)
-	Row(&b, "Report", "What happens")
-	Rule(&b, 2)
+	WriteRow(&b, "Report", "What happens")
+	WriteHeaderRule(&b, 2)
 	for _, issue := range issues {
-		Row(&b, fmt.Sprintf("[%s](#%s)", issue.short(), issue.anchor()), Escaped(issue.About))
+		WriteRow(&b, fmt.Sprintf("[%s](#%s)", issue.short(), issue.anchor()), EscapeCell(issue.Summary))
 	}
 	for _, issue := range issues {
 		if err := issue.write(&b, recorded); err != nil {
@@ -43,8 +43,8 @@ func Write(w io.Writer, issues []Issue, recorded []Recorded) error {
 	return err
 }
 
-func (i Issue) write(b *strings.Builder, recorded []Recorded) error {
-	fmt.Fprintf(b, "\n## %s\n\n[The report](%s): %s.\n\n- Bad: %s.\n- Good: %s.\n", i.short(), i.URL, i.About, i.Bad, i.Good)
+func (i Issue) write(b *strings.Builder, recorded []Baseline) error {
+	fmt.Fprintf(b, "\n## %s\n\n[The report](%s): %s.\n\n- Bad: %s.\n- Good: %s.\n", i.short(), i.URL, i.Summary, i.Bad, i.Good)
 	if i.Source != "" {
 		fmt.Fprintf(b, "- The source says: %s.\n", i.Source)
 	}
@@ -53,16 +53,16 @@ func (i Issue) write(b *strings.Builder, recorded []Recorded) error {
 		return nil
 	}
 	b.WriteString("\n")
-	Row(b, "Cell", "Seen")
-	Rule(b, 2)
+	WriteRow(b, "Cell", "Seen")
+	WriteHeaderRule(b, 2)
 	var commands []string
 	for _, run := range i.Runs {
-		seen, err := run.seen(recorded)
+		observed, err := run.describe(recorded)
 		if err != nil {
 			return fmt.Errorf("cell %s: %w", run.Cell, err)
 		}
-		Row(b, Escaped(run.cell.Name), seen)
-		command, err := Command(run.cell)
+		WriteRow(b, EscapeCell(run.cell.Name), observed)
+		command, err := ReproduceCommand(run.cell)
 		if err != nil {
 			return fmt.Errorf("cell %s: %w", run.Cell, err)
 		}
@@ -74,22 +74,22 @@ func (i Issue) write(b *strings.Builder, recorded []Recorded) error {
 
 // describe returns a cell's observed results with a link to the recording, or its prediction if it
 // was not run.
-func (r Run) seen(recorded []Recorded) (string, error) {
-	runs := Of(r.cell, recorded)
+func (r IssueCell) describe(recorded []Baseline) (string, error) {
+	runs := BaselinesOf(r.cell, recorded)
 	if len(runs) == 0 {
-		told, err := Foretold(r.cell)
+		predicted, err := PredictedVerdict(r.cell)
 		if err != nil {
 			return "", err
 		}
-		parts, err := words(told, r.Shows, false)
+		parts, err := describeResults(predicted, r.ResultIDs, false)
 		return strings.Join(append([]string{NotRun}, parts...), "; "), err
 	}
-	parts, err := words(runs[0].Verdict, r.Shows, true)
+	parts, err := describeResults(runs[0].Verdict, r.ResultIDs, true)
 	return strings.Join(append(parts, link(runs)), "; "), err
 }
 
 // link returns a Markdown link to the first recording.
-func link(runs []Recorded) string {
+func link(runs []Baseline) string {
 	text := fmt.Sprintf("[recorded](%s)", runs[0].Dir)
 	if n := len(runs); n > 1 {
 		text += fmt.Sprintf(", first of %d", n)
@@ -99,34 +99,34 @@ func link(runs []Recorded) string {
 
 // describeResults formats the observed value of each given claim and guard. It adds the prediction
 // if that differs or the cell was not run.
-func words(v judge.Verdict, ids []string, ran bool) ([]string, error) {
+func describeResults(v judge.Verdict, ids []string, ran bool) ([]string, error) {
 	var out []string
 	for _, id := range ids {
 		claim := slices.IndexFunc(v.Claims, func(c judge.ClaimResult) bool { return c.ID == id })
 		guard := slices.IndexFunc(v.Guards, func(g judge.GuardResult) bool { return g.ID == id })
-		var seen, predicted string
+		var observed, predicted string
 		switch {
 		case claim >= 0:
 			c := v.Claims[claim]
-			seen, predicted = c.Observed+unless(c.Status), c.Predicted
+			observed, predicted = c.Observed+statusSuffix(c.Status), c.Predicted
 		case guard >= 0:
-			seen, predicted = worst(v.Guards[guard]), expected(v.Guards[guard])
+			observed, predicted = worst(v.Guards[guard]), expected(v.Guards[guard])
 		default:
 			return nil, fmt.Errorf("the verdict has no claim or guard %q", id)
 		}
 		switch {
 		case !ran:
-			seen = "predicted " + predicted
-		case predicted != "" && !strings.HasPrefix(seen, predicted):
-			seen += " (predicted " + predicted + ")"
+			observed = "predicted " + predicted
+		case predicted != "" && !strings.HasPrefix(observed, predicted):
+			observed += " (predicted " + predicted + ")"
 		}
-		out = append(out, Escaped(id+" "+seen))
+		out = append(out, EscapeCell(id+" "+observed))
 	}
 	return out, nil
 }
 
 // statusSuffix returns the status in bold for a claim that did not hold, and "" otherwise.
-func unless(s judge.Status) string {
+func statusSuffix(s judge.Status) string {
 	if s == judge.Held {
 		return ""
 	}
@@ -174,6 +174,6 @@ func (i Issue) Link() string {
 }
 
 // HasCell reports whether c is one of the cells that reproduce the issue.
-func (i Issue) Has(c plan.Cell) bool {
-	return slices.ContainsFunc(i.Runs, func(r Run) bool { return r.cell.Drill == c.Drill && r.cell.Name == c.Name })
+func (i Issue) HasCell(c plan.Cell) bool {
+	return slices.ContainsFunc(i.Runs, func(r IssueCell) bool { return r.cell.Drill == c.Drill && r.cell.Name == c.Name })
 }

@@ -27,7 +27,7 @@ const runs = issue + `  runs:
     shows: [exposure, overload]
 `
 
-func TestAListOfIssuesSaysWhatItLacks(t *testing.T) {
+func TestLoadValidatesIssues(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ text, want string }{
 		"all of it":        {runs, ""},
@@ -50,9 +50,9 @@ func TestAListOfIssuesSaysWhatItLacks(t *testing.T) {
 }
 
 // recorded returns a recording of the test issue's cell with the given controller version.
-func recorded(version string, repetition int) trackrecord.Recorded {
+func recorded(version string, repetition int) trackrecord.Baseline {
 	expected, worst := 20.0, 19.0
-	return trackrecord.Recorded{Dir: fmt.Sprintf("baselines/run-%d", repetition), Verdict: judge.Verdict{
+	return trackrecord.Baseline{Dir: fmt.Sprintf("baselines/run-%d", repetition), Verdict: judge.Verdict{
 		Drill: "rollback-versions", Cell: "rollback-window[argo-rollouts=v1.8.2,routing=services]", Scenario: "rollback-window", Repetition: repetition,
 		Claims:     []judge.ClaimResult{{ID: "exposure", Predicted: "100, first at 1 available", Observed: "100, first at 2 | 3", Status: judge.Broken}},
 		Guards:     []judge.GuardResult{{ID: "overload", Limit: 1.5, Expected: &expected, Worst: &worst, AboveSec: 12.5, Status: judge.Broken}},
@@ -60,22 +60,22 @@ func recorded(version string, repetition int) trackrecord.Recorded {
 	}}
 }
 
-func TestTheRecordHasWhatWasRecordedAndNothingElse(t *testing.T) {
+func TestWriteShowsOnlyMatchingRecordings(t *testing.T) {
 	t.Parallel()
 	const cell = "| rollback-window[argo-rollouts=v1.8.2,routing=services] | "
 	for name, c := range map[string]struct {
 		list     string
-		recorded []trackrecord.Recorded
+		recorded []trackrecord.Baseline
 		want     string
 	}{
 		"the list":                       {issue, nil, "| [argoproj/argo-rollouts#3941](#argoprojargo-rollouts3941) | all traffic to one pod |\n"},
-		"no drill":                       {issue, []trackrecord.Recorded{recorded("v1.8.2", 1)}, "): all traffic to one pod.\n\n- Bad: v1 | v2.\n- Good: none.\n\nNo drill shows it yet.\n"},
+		"no drill":                       {issue, []trackrecord.Baseline{recorded("v1.8.2", 1)}, "): all traffic to one pod.\n\n- Bad: v1 | v2.\n- Good: none.\n\nNo drill shows it yet.\n"},
 		"no recording":                   {runs, nil, cell + "not run; exposure predicted 100, first at 1 available; overload predicted 20 |\n\n```sh\nreckon run "},
-		"a recording of another version": {runs, []trackrecord.Recorded{recorded("v1.8.3", 1)}, "| not run; "},
-		"a recording": {runs, []trackrecord.Recorded{recorded("v1.8.2", 1)},
+		"a recording of another version": {runs, []trackrecord.Baseline{recorded("v1.8.3", 1)}, "| not run; "},
+		"a recording": {runs, []trackrecord.Baseline{recorded("v1.8.2", 1)},
 			cell + "exposure 100, first at 2 \\| 3 **BROKEN** (predicted 100, first at 1 available); overload 19, above 1.5 for 12.5 s (predicted 20); [recorded](baselines/run-1) |\n"},
 		"a source that says otherwise": {strings.Replace(runs, "  runs:", "  source: a.go:7\n  runs:", 1), nil, "- Good: none.\n- The source says: a.go:7.\n"},
-		"several recordings":           {runs, []trackrecord.Recorded{recorded("v1.8.2", 2), recorded("v1.8.2", 1)}, "; [recorded](baselines/run-1), first of 2 |\n"},
+		"several recordings":           {runs, []trackrecord.Baseline{recorded("v1.8.2", 2), recorded("v1.8.2", 1)}, "; [recorded](baselines/run-1), first of 2 |\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -94,13 +94,13 @@ func TestTheRecordHasWhatWasRecordedAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestWhatNoVerdictHasIsAnError(t *testing.T) {
+func TestUnknownClaimIsAnError(t *testing.T) {
 	t.Parallel()
 	issues, err := trackrecord.Load("x.yaml", []byte(strings.Replace(runs, "exposure,", "exposition,", 1)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, runs := range [][]trackrecord.Recorded{nil, {recorded("v1.8.2", 1)}} {
+	for _, runs := range [][]trackrecord.Baseline{nil, {recorded("v1.8.2", 1)}} {
 		if err := trackrecord.Write(&bytes.Buffer{}, issues, runs); err == nil || !strings.Contains(err.Error(), `has no claim or guard "exposition"`) {
 			t.Errorf("%d recordings: %v", len(runs), err)
 		}
@@ -122,7 +122,7 @@ func TestCommandsRunTheirCells(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, c := range p.Cells {
-				command, err := trackrecord.Command(c)
+				command, err := trackrecord.ReproduceCommand(c)
 				if err != nil {
 					t.Fatal(err)
 				}

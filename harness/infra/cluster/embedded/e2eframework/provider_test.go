@@ -16,7 +16,7 @@ import (
 )
 
 func TestProvider(t *testing.T) {
-	binaries := tier.Binaries(t)
+	binaries := tier.BinariesDir(t)
 	p := New(embedded.Config{Root: t.TempDir()}).SetDefaults().WithName("e2e").WithPath(binaries)
 	kubeconfig, err := p.Create(t.Context())
 	if err != nil {
