@@ -213,10 +213,10 @@ func (g *generator) analyses() {
 	inline := func() object {
 		return canary(steps(object{"analysis": object{"templates": items{object{"templateName": "never"}}}}))
 	}
-	for _, m := range []struct{ name, fate string }{
+	for _, m := range []struct{ name, outcome string }{
 		{"analysis", setupPromoted + "," + setupReapplied}, {"analysis-paused", setupPaused}, {"analysis-reapplied", setupPaused + "," + setupReapplied},
 	} {
-		g.rollout(m.name, m.fate, inline())
+		g.rollout(m.name, m.outcome, inline())
 	}
 	for _, namespace := range []string{defaultNamespace, otherNamespace} {
 		g.add("argoproj.io/v1alpha1", "AnalysisTemplate", namespace, "never", object{"spec": object{"metrics": items{object{
@@ -227,9 +227,9 @@ func (g *generator) analyses() {
 
 // references adds Rollouts that take their template from a Deployment through workloadRef.
 func (g *generator) references() {
-	for _, m := range []struct{ name, fate string }{{"reference", setupPromoted}, {"reference-paused", setupPaused}} {
+	for _, m := range []struct{ name, outcome string }{{"reference", setupPromoted}, {"reference-paused", setupPaused}} {
 		var template any
-		namespace := g.rollout(m.name, m.fate, canary(steps()), addManyFields, func(spec object) {
+		namespace := g.rollout(m.name, m.outcome, canary(steps()), addManyFields, func(spec object) {
 			template = spec["template"]
 			delete(spec, "template")
 			spec["workloadRef"] = object{"apiVersion": "apps/v1", "kind": "Deployment", "name": m.name}
