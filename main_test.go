@@ -125,7 +125,8 @@ func TestReadmeMatchesCatalogueCounts(t *testing.T) {
 	if counts == nil {
 		t.Fatal("the catalogue counts nothing")
 	}
-	if want := "Of " + counts[1] + " recorded runs of Argo Rollouts " + counts[2] + " went as predicted"; !strings.Contains(read(t, "README.md"), want) {
+	if want := "Of " + counts[1] + " recorded runs of Argo Rollouts " + counts[2] +
+		" went as predicted"; !strings.Contains(read(t, "README.md"), want) {
 		t.Errorf("the README does not say %q", want)
 	}
 }

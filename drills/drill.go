@@ -124,11 +124,13 @@ func checkIsDrill(root strictyaml.Node) error {
 	version, _ := of.APIVersion.(string)
 	switch kind, _ := of.Kind.(string); {
 	case kind == "" && slices.Contains([]string{"v1", "v2"}, version):
-		return root.Find("apiVersion").Errorf("this is the Chart.yaml of a Helm chart, expected a drill (apiVersion: %s, kind: %s)", APIVersion, Kind)
+		return root.Find("apiVersion").Errorf("this is the Chart.yaml of a Helm chart, expected a drill (apiVersion: %s, kind: %s)",
+			APIVersion, Kind)
 	case kind == "" || kind == Kind || version == "" || strings.HasPrefix(version, "reckon"):
 		return nil
 	default:
-		return root.Find("kind").Errorf("this is a %s of %s, expected a drill (apiVersion: %s, kind: %s); `reckon scenarios` lists what can be asked about a workload", kind, version, APIVersion, Kind)
+		return root.Find("kind").Errorf("this is a %s of %s, expected a drill (apiVersion: %s, kind: %s); `reckon scenarios` lists what can be asked about a workload",
+			kind, version, APIVersion, Kind)
 	}
 }
 
@@ -174,7 +176,8 @@ func (d *Drill) validate() error {
 		return orRoot(root.Find("kind"), root).Errorf("kind is %q, expected %q", d.Kind, Kind)
 	}
 	if !nameForm.MatchString(d.Metadata.Name) {
-		return orRoot(root.Find("metadata", "name"), root).Errorf("the drill needs a name of lower-case letters, digits and dashes, not %q", d.Metadata.Name)
+		return orRoot(root.Find("metadata", "name"), root).Errorf("the drill needs a name of lower-case letters, digits and dashes, not %q",
+			d.Metadata.Name)
 	}
 	if node := d.Node("spec", "repeat"); node.IsZero() {
 		d.Spec.Repeat = 1
@@ -223,7 +226,8 @@ func (d *Drill) validateCluster() error {
 func (d *Drill) validateGate() error {
 	for _, gate := range []struct{ field, value string }{{"claims", d.Spec.Gate.Claims}, {"guards", d.Spec.Gate.Guards}} {
 		if values := []string{"fail", "report"}; !slices.Contains(values, gate.value) {
-			return d.Node("spec", "gate", gate.field).Errorf("%q is unknown, expected fail or report%s", gate.value, suggest.Hint(gate.value, values))
+			return d.Node("spec", "gate", gate.field).Errorf("%q is unknown, expected fail or report%s",
+				gate.value, suggest.Hint(gate.value, values))
 		}
 	}
 	return nil
@@ -231,7 +235,8 @@ func (d *Drill) validateGate() error {
 
 func (d *Drill) validateScenarios() error {
 	if len(d.Spec.Scenarios) == 0 {
-		return orRoot(d.Node("spec", "scenarios"), d.doc.Root()).Errorf("the drill names no scenario; there are %s", strings.Join(scenarios.Names(), ", "))
+		return orRoot(d.Node("spec", "scenarios"), d.doc.Root()).Errorf("the drill names no scenario; there are %s",
+			strings.Join(scenarios.Names(), ", "))
 	}
 	var components []string
 	for i, sc := range d.Spec.Scenarios {
@@ -246,7 +251,8 @@ func (d *Drill) validateScenarios() error {
 		if err := checkKeys(node, sc, s); err != nil {
 			return err
 		}
-		components = append(components, scenario.VersionedComponents(s, cluster.CapabilitiesOf(cmp.Or(d.Spec.Cluster.Provider, cluster.Default)))...)
+		components = append(components,
+			scenario.VersionedComponents(s, cluster.CapabilitiesOf(cmp.Or(d.Spec.Cluster.Provider, cluster.Default)))...)
 	}
 	return d.checkReleases(slices.Compact(slices.Sorted(slices.Values(components))))
 }
@@ -256,7 +262,8 @@ func (d *Drill) checkReleases(components []string) error {
 	for _, key := range slices.Sorted(maps.Keys(d.Spec.Releases)) {
 		switch node := d.Node("spec", "releases", key); {
 		case !slices.Contains(components, key):
-			return node.Errorf("no scenario of the drill has a choice of it%s; expected one of %s", suggest.Hint(key, components), strings.Join(components, ", "))
+			return node.Errorf("no scenario of the drill has a choice of it%s; expected one of %s",
+				suggest.Hint(key, components), strings.Join(components, ", "))
 		case len(d.Spec.Releases[key]) == 0:
 			return node.Errorf("the list is empty, so there would be no cell")
 		}
@@ -269,13 +276,15 @@ func checkKeys(node strictyaml.Node, sc Scenario, s scenario.Scenario) error {
 	params := scenario.ParamNames(s.Defaults())
 	for _, key := range slices.Sorted(maps.Keys(sc.Params)) {
 		if !slices.Contains(params, key) {
-			return node.Find("params", key).Errorf("scenario %s has no parameter %q%s; expected one of %s", sc.Name, key, suggest.Hint(key, params), strings.Join(params, ", "))
+			return node.Find("params", key).Errorf("scenario %s has no parameter %q%s; expected one of %s",
+				sc.Name, key, suggest.Hint(key, params), strings.Join(params, ", "))
 		}
 	}
 	axes := append(scenario.VersionedComponents(s, cluster.AllCapabilities()), params...)
 	for _, key := range slices.Sorted(maps.Keys(sc.Matrix)) {
 		if !slices.Contains(axes, key) {
-			return node.Find("matrix", key).Errorf("neither a component nor a parameter of scenario %s%s; expected one of %s", sc.Name, suggest.Hint(key, axes), strings.Join(axes, ", "))
+			return node.Find("matrix", key).Errorf("neither a component nor a parameter of scenario %s%s; expected one of %s",
+				sc.Name, suggest.Hint(key, axes), strings.Join(axes, ", "))
 		}
 		if len(sc.Matrix[key]) == 0 {
 			return node.Find("matrix", key).Errorf("the list is empty, so the scenario would have no cell")
@@ -304,7 +313,8 @@ func checkGuard(node strictyaml.Node, key string, s scenario.Scenario) error {
 	case len(guards) == 0:
 		return node.Errorf("scenario %s has no guards", s.Name())
 	}
-	return node.Errorf("scenario %s has no guard %q%s; expected one of %s", s.Name(), key, suggest.Hint(key, guards), strings.Join(guards, ", "))
+	return node.Errorf("scenario %s has no guard %q%s; expected one of %s", s.Name(), key, suggest.Hint(key, guards),
+		strings.Join(guards, ", "))
 }
 
 // unknownGuard looks for an unknown guard name in a drill that failed to decode.

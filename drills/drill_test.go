@@ -184,12 +184,13 @@ func TestShippedDrillsArePlanned(t *testing.T) {
 func TestFind(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ arg, drill, err string }{
-		"a shipped drill":             {arg: "default", drill: "default"},
-		"a scenario":                  {arg: "rollback-window-abort", drill: "rollback-window-abort"},
-		"a file":                      {arg: filepath.Join("testdata", "valid-minimal.yaml"), drill: "d"},
-		"a file that is not there":    {arg: "nothing.yaml", err: "reading the drill: open nothing.yaml: no such file or directory"},
-		"a directory":                 {arg: "testdata/", err: "reading the drill: read testdata/: is a directory"},
-		"a name that is nearly right": {arg: "defualt", err: `no drill file, shipped drill or scenario "defualt", did you mean "default"?; `},
+		"a shipped drill":          {arg: "default", drill: "default"},
+		"a scenario":               {arg: "rollback-window-abort", drill: "rollback-window-abort"},
+		"a file":                   {arg: filepath.Join("testdata", "valid-minimal.yaml"), drill: "d"},
+		"a file that is not there": {arg: "nothing.yaml", err: "reading the drill: open nothing.yaml: no such file or directory"},
+		"a directory":              {arg: "testdata/", err: "reading the drill: read testdata/: is a directory"},
+		"a name that is nearly right": {arg: "defualt",
+			err: `no drill file, shipped drill or scenario "defualt", did you mean "default"?; `},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -208,7 +209,8 @@ func TestFind(t *testing.T) {
 			}
 		})
 	}
-	if _, err := drills.LoadShipped("rollback-control"); err == nil || err.Error() != `no shipped drill "rollback-control", did you mean "rollback-controls"?` {
+	if _, err := drills.LoadShipped("rollback-control"); err == nil ||
+		err.Error() != `no shipped drill "rollback-control", did you mean "rollback-controls"?` {
 		t.Errorf("error %v", err)
 	}
 }
@@ -216,15 +218,16 @@ func TestFind(t *testing.T) {
 func TestCheckVersion(t *testing.T) {
 	t.Parallel()
 	for version, want := range map[string]string{
-		"v1.8.2": "", "v1.9.0-rc1": "", "../fork": "", "./fork": "", "/src/fork": "", "..": "", "../fork@v1.8.2": "", "../fork@v1.9.0-rc1": "",
-		"1.8.2":         `"1.8.2" is no version, did you mean "v1.8.2"?`,
-		"v1.8":          `"v1.8" is no version, expected one such as v1.8.2, or a directory`,
-		"":              `"" is no version, expected one such as v1.8.2, or a directory`,
-		"latest":        `"latest" is no version, expected one such as v1.8.2, or a directory`,
-		"v1.8.2 ":       `"v1.8.2 " is no version, expected one such as v1.8.2, or a directory`,
-		"../fork@main":  `"main" is no version, expected one such as v1.8.2, or a directory`,
-		"../fork@1.8.2": `"1.8.2" is no version, did you mean "v1.8.2"?`,
-		"../fork@":      `"" is no version, expected one such as v1.8.2, or a directory`,
+		"v1.8.2": "", "v1.9.0-rc1": "", "../fork": "", "./fork": "", "/src/fork": "", "..": "", "../fork@v1.8.2": "",
+		"../fork@v1.9.0-rc1": "",
+		"1.8.2":              `"1.8.2" is no version, did you mean "v1.8.2"?`,
+		"v1.8":               `"v1.8" is no version, expected one such as v1.8.2, or a directory`,
+		"":                   `"" is no version, expected one such as v1.8.2, or a directory`,
+		"latest":             `"latest" is no version, expected one such as v1.8.2, or a directory`,
+		"v1.8.2 ":            `"v1.8.2 " is no version, expected one such as v1.8.2, or a directory`,
+		"../fork@main":       `"main" is no version, expected one such as v1.8.2, or a directory`,
+		"../fork@1.8.2":      `"1.8.2" is no version, did you mean "v1.8.2"?`,
+		"../fork@":           `"" is no version, expected one such as v1.8.2, or a directory`,
 	} {
 		got := ""
 		if err := drills.CheckVersion(version); err != nil {

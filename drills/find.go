@@ -67,7 +67,8 @@ func Find(arg string) (*Drill, error) {
 		return ForScenario(arg), nil
 	}
 	all := append(Shipped(), scenarios.Names()...)
-	return nil, fmt.Errorf("no drill file, shipped drill or scenario %q%s; `reckon drills` and `reckon scenarios` list what there is", arg, suggest.Hint(arg, all))
+	return nil, fmt.Errorf("no drill file, shipped drill or scenario %q%s; `reckon drills` and `reckon scenarios` list what there is",
+		arg, suggest.Hint(arg, all))
 }
 
 // IsFile reports whether Find treats arg as a file path.

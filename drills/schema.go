@@ -89,7 +89,8 @@ func options() (*jsonschema.ForOptions, error) {
 	setBounds(scale["replicas"], "0", "")
 	step := &jsonschema.Schema{AnyOf: []*jsonschema.Schema{
 		{Type: "integer", Minimum: jsonschema.Ptr(0.0), Maximum: jsonschema.Ptr(100.0)},
-		{Type: "string", Pattern: `^(pause( forever| [0-9]+| ` + durationPattern + `)?|` + strings.Join(rolloutspec.SkippedStepKinds(), "|") + `)$`},
+		{Type: "string", Pattern: `^(pause( forever| [0-9]+| ` + durationPattern + `)?|` +
+			strings.Join(rolloutspec.SkippedStepKinds(), "|") + `)$`},
 		whole,
 	}}
 	durations.TypeSchemas[reflect.TypeFor[rolloutspec.Step]()] = step

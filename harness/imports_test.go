@@ -22,7 +22,9 @@ const module = "reckon.dev/reckon/"
 
 // pure packages compute only from recorded data. They use no cluster, network or clock.
 var pure = []string{
-	"harness/recording", "harness/infra/traffic", "harness/recording/series", "harness/model/...", "harness/judge", "harness/util/stats", "harness/judge/compare", "harness/judge/gate", "harness/judge/bisect", "harness/report", "harness/util/strictyaml", "harness/util/suggest", "harness/util/yamlpos",
+	"harness/recording", "harness/infra/traffic", "harness/recording/series", "harness/model/...", "harness/judge",
+	"harness/util/stats", "harness/judge/compare", "harness/judge/gate", "harness/judge/bisect", "harness/report",
+	"harness/util/strictyaml", "harness/util/suggest", "harness/util/yamlpos",
 }
 
 // cluster lists packages that access a cluster or a network.
@@ -178,7 +180,8 @@ func TestTheProgramStaysLight(t *testing.T) {
 		}
 	}
 	if len(program.Deps) > 1000 {
-		t.Errorf("the program links %d packages, more than 1000: `go list -deps` and `go mod why` tell what brought them", len(program.Deps))
+		t.Errorf("the program links %d packages, more than 1000: `go list -deps` and `go mod why` tell what brought them",
+			len(program.Deps))
 	}
 }
 

@@ -25,7 +25,8 @@ var layers = map[string][]string{
 }
 
 // libraries are the groups that know no particular scenario.
-var libraries = []string{"harness/scenario", "harness/report", "harness/infra", "harness/judge", "harness/recording", "harness/manifest", "harness/model"}
+var libraries = []string{"harness/scenario", "harness/report", "harness/infra", "harness/judge", "harness/recording",
+	"harness/manifest", "harness/model"}
 
 // shared are utilities and embedded files, which every group may import.
 var shared = []string{"harness/util", "manifests", "harness"}

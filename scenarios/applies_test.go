@@ -16,7 +16,8 @@ func TestAlteredRecordingsOfAppliesBreakTheirClaims(t *testing.T) {
 	set := func(resource string, match func(*series.View) bool, value any, path ...string) func(*enginetest.Recording) {
 		return func(tp *enginetest.Recording) {
 			for i, f := range tp.Facts {
-				if f.Object != nil && tp.Matches(i, func(o *recording.Object, v *series.View) bool { return o.Resource == resource && match(v) }) {
+				if f.Object != nil &&
+					tp.Matches(i, func(o *recording.Object, v *series.View) bool { return o.Resource == resource && match(v) }) {
 					tp.Set(i, value, path...)
 				}
 			}
@@ -39,12 +40,16 @@ func TestAlteredRecordingsOfAppliesBreakTheirClaims(t *testing.T) {
 		name, of, claim string
 		alter           func(*enginetest.Recording)
 	}{
-		{"four more", apply, "replicas", set(workload.Deployments, func(v *series.View) bool { return *v.Spec.Replicas == 6 }, 7, "spec", "replicas")},
+		{"four more", apply, "replicas",
+			set(workload.Deployments, func(v *series.View) bool { return *v.Spec.Replicas == 6 }, 7, "spec", "replicas")},
 		{"one set waits", budget, "floor", waits},
-		{"updates do not count", budget, "allowed", set(workload.PDBs, func(*series.View) bool { return true }, 1, "status", "disruptionsAllowed")},
+		{"updates do not count", budget, "allowed",
+			set(workload.PDBs, func(*series.View) bool { return true }, 1, "status", "disruptionsAllowed")},
 		{"the eviction is granted", budget, "answer", granted},
 		{"new pods are never ready", budget, "final-ready",
-			set(workload.Pods, func(v *series.View) bool { return v.Metadata.Labels[driver.VersionLabel] == workload.V2 }, []any{}, "status", "conditions")},
+			set(workload.Pods, func(v *series.View) bool {
+				return v.Metadata.Labels[driver.VersionLabel] == workload.V2
+			}, []any{}, "status", "conditions")},
 	} {
 		enginetest.AssertTamperingBreaks(t, c.name, c.of, c.alter, c.claim)
 	}

@@ -115,7 +115,8 @@ func TestBaselines(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if off, want := unheld(run.Verdict), misses()[name]; !slices.Equal(off, want) || run.Verdict.Outcome == judge.Pass != (want == nil) {
+			if off, want := unheld(run.Verdict), misses()[name]; !slices.Equal(off, want) ||
+				run.Verdict.Outcome == judge.Pass != (want == nil) {
 				t.Errorf("outcome %s, not held %v, want %v: %v", run.Verdict.Outcome, off, want, run.Verdict.Reasons)
 			}
 			wantNoDifference(t, run)
@@ -124,7 +125,8 @@ func TestBaselines(t *testing.T) {
 				return
 			}
 			if !*update {
-				t.Fatalf("the result has changed; if that is intended, run `make expected-results`\n got: %s\nwant: %s", got, expected[name])
+				t.Fatalf("the result has changed; if that is intended, run `make expected-results`\n got: %s\nwant: %s",
+					got, expected[name])
 			}
 			var verdict bytes.Buffer
 			if err := report.JSON(&verdict, run.Verdict); err != nil {

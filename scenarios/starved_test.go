@@ -30,7 +30,9 @@ func TestWhatBreaksInAStarvedPodIsInvalid(t *testing.T) {
 			}
 		}
 		for at, end := c.every, tp.Facts[len(tp.Facts)-1].At(); at < end; at += c.every {
-			tp.Facts = append(tp.Facts, recording.Record{T: int64(at), Late: &recording.LateTick{Sampler: recording.PodSampler, ByNS: int64(70 * time.Millisecond)}})
+			tp.Facts = append(tp.Facts,
+				recording.Record{T: int64(at),
+					Late: &recording.LateTick{Sampler: recording.PodSampler, ByNS: int64(70 * time.Millisecond)}})
 		}
 		slices.SortStableFunc(tp.Facts, func(a, b recording.Record) int { return cmp.Compare(a.T, b.T) })
 		if v := tp.Verdict(); v.Outcome != c.want {

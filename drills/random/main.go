@@ -69,17 +69,21 @@ func randomParams(random *rand.Rand, version string) (string, error) {
 	rules, _ := rollouts.RulesFor(version)
 	for {
 		p := &rollout.Params{
-			Replicas: 2 + random.IntN(5), Routing: pick(random, "services", "services", "subsets", "subsets", "none"), RollbackWindow: pick(random, 0, 1, 3),
+			Replicas: 2 + random.IntN(5), Routing: pick(random, "services", "services", "subsets", "subsets", "none"),
+			RollbackWindow: pick(random, 0, 1, 3),
 			ScaleDownDelay: pick(random, 5, 5, longDelay, 3600), AbortDelay: -1, Quiet: scenario.Duration(5 * time.Second),
 		}
 		if p.Routing != "none" {
-			p.DynamicStableScale, p.MinPodsPerReplicaSet, p.AbortDelay = random.IntN(3) == 0, pick(random, 0, 0, 2), pick(random, -1, 0, 5, 5, 3600)
+			p.DynamicStableScale, p.MinPodsPerReplicaSet, p.AbortDelay = random.IntN(3) == 0, pick(random, 0, 0, 2),
+				pick(random, -1, 0, 5, 5, 3600)
 		}
-		steps := pick(random, `[50, "pause forever", 100]`, `[20, "pause forever", 60, "pause forever"]`, `[25, 50, 75, "pause forever"]`, `[10, "pause forever"]`)
+		steps := pick(random, `[50, "pause forever", 100]`, `[20, "pause forever", 60, "pause forever"]`,
+			`[25, 50, 75, "pause forever"]`, `[10, "pause forever"]`)
 		if err := json.Unmarshal([]byte(steps), &p.Steps); err != nil {
 			return "", err
 		}
-		p.Script = (&rolloutsearch.SearchTarget{Rules: rules, Spec: p.Model()}).RandomScript(random, opening(random, p), 1+random.IntN(maxMoves-1))
+		p.Script = (&rolloutsearch.SearchTarget{Rules: rules, Spec: p.Model()}).RandomScript(random,
+			opening(random, p), 1+random.IntN(maxMoves-1))
 		if (rollout.Scenario{}).Check(p, map[string]string{scenario.ArgoRollouts: version}) == nil {
 			return strings.ReplaceAll(strings.Join(scenario.NonDefaultSettings(rollout.Scenario{}.Defaults(), p), ", "), "=", ": "), nil
 		}

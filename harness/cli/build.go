@@ -105,7 +105,8 @@ func buildRequests(ctx context.Context, args, drills []string) ([]toolchain.Requ
 			return nil, err
 		}
 		for _, c := range p.Cells {
-			out = append(out, slices.DeleteFunc(engine.BuildRequests(c), func(r toolchain.Request) bool { return slices.Contains(out, r) })...)
+			out = append(out, slices.DeleteFunc(engine.BuildRequests(c),
+				func(r toolchain.Request) bool { return slices.Contains(out, r) })...)
 		}
 	}
 	return out, nil
@@ -221,7 +222,8 @@ func (a *app) importBundle(ctx context.Context, file string) error {
 	for _, c := range got {
 		fmt.Fprintf(a.Out, "%s %s  from %s\n", c.Component, c.Version, report.Sanitize(c.Origin.Kind))
 		if here := runtime.GOOS + "/" + runtime.GOARCH; c.Platform != here {
-			progress.PrintError(a.Err, fmt.Sprintf("warning: %s %s is for %s and will not be used on %s", c.Component, c.Version, c.Platform, here))
+			progress.PrintError(a.Err,
+				fmt.Sprintf("warning: %s %s is for %s and will not be used on %s", c.Component, c.Version, c.Platform, here))
 		}
 	}
 	return nil
@@ -260,7 +262,8 @@ type componentEntry struct {
 func encodeEntries(w io.Writer, entries []toolchain.ComponentVersions) error {
 	out := make([]componentEntry, len(entries))
 	for i, e := range entries {
-		out[i] = componentEntry{Component: e.Component, Default: e.Default, Cached: append([]toolchain.Artifact{}, e.Cached...), Available: append([]string{}, e.Available...)}
+		out[i] = componentEntry{Component: e.Component, Default: e.Default, Cached: append([]toolchain.Artifact{}, e.Cached...),
+			Available: append([]string{}, e.Available...)}
 		if e.RegistryErr != nil {
 			out[i].Offline = e.RegistryErr.Error()
 		}

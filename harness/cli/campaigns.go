@@ -58,7 +58,8 @@ func listCampaigns(results string) ([]campaignLine, error) {
 		if len(verdicts) > 0 {
 			answers = report.Totals(verdicts)
 		}
-		out = append(out, campaignLine{m.ID, m.Plan.Drill, m.StartTime, m.RunCount(), outcomes.Done(), outcomes, campaignState(results, m, outcomes), answers})
+		out = append(out, campaignLine{m.ID, m.Plan.Drill, m.StartTime, m.RunCount(), outcomes.Done(), outcomes,
+			campaignState(results, m, outcomes), answers})
 	}
 	return out, err
 }

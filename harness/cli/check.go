@@ -48,22 +48,29 @@ Applications of Argo CD.
 
 ` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Aborted),
 		Example: examples("reckon check ./manifests", "reckon check charts/base --values 'services/*/values.yaml'",
-			"kustomize build overlays/prod | reckon check -", "reckon check . --against origin/main -o github", "reckon check . --from v1.8.3 --to v1.9.2"),
+			"kustomize build overlays/prod | reckon check -", "reckon check . --against origin/main -o github",
+			"reckon check . --from v1.8.3 --to v1.9.2"),
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.check(cmd.Context(), args, f) },
 	}
 	flags := cmd.Flags()
-	flags.StringArrayVar(&f.Values, "values", nil, "values file of the charts, in the order in which Helm takes them; one with * or {name} makes a release of each file that fits")
+	flags.StringArrayVar(&f.Values, "values", nil,
+		"values file of the charts, in the order in which Helm takes them; one with * or {name} makes a release of each file that fits")
 	flags.StringVar(&f.Release, "release", "", "name of a chart's release (default: the chart's)")
-	flags.StringVarP(&f.Namespace, "namespace", "n", "", "namespace of objects that name none (default: the one that their file names, else default)")
-	flags.StringArrayVar(&f.AllowDirs, "allow-dir", nil, "directory outside the repository that symbolic links and chart dependencies may lead to; may be repeated")
-	flags.DurationVar(&f.Timeout, "render-timeout", 0, "CPU time limit for rendering one release of a chart (default: 5s, more for large charts)")
+	flags.StringVarP(&f.Namespace, "namespace", "n", "",
+		"namespace of objects that name none (default: the one that their file names, else default)")
+	flags.StringArrayVar(&f.AllowDirs, "allow-dir", nil,
+		"directory outside the repository that symbolic links and chart dependencies may lead to; may be repeated")
+	flags.DurationVar(&f.Timeout, "render-timeout", 0,
+		"CPU time limit for rendering one release of a chart (default: 5s, more for large charts)")
 	flags.StringVar(&f.version, "version", toolchain.ByName(scenario.ArgoRollouts).Default, "version of Argo Rollouts")
 	flags.StringVar(&f.from, "from", "", "tell what comes and goes with another version of Argo Rollouts: the old one")
 	flags.StringVar(&f.to, "to", "", "the new one")
-	flags.StringVar(&f.against, "against", "", "tell what differs from another state, and fail on what that makes unsafe: a commit, branch or tag, or a directory")
+	flags.StringVar(&f.against, "against", "",
+		"tell what differs from another state, and fail on what that makes unsafe: a commit, branch or tag, or a directory")
 	flags.StringVar(&f.baseline, "baseline", "", "fail on what this file has not: one that -o json=FILE wrote")
-	flags.StringArrayVarP(&f.outputs, "output", "o", nil, strings.Join(checkFormats(), ", ")+"; or FORMAT=FILE; may be given several times (default: text)")
+	flags.StringArrayVarP(&f.outputs, "output", "o", nil,
+		strings.Join(checkFormats(), ", ")+"; or FORMAT=FILE; may be given several times (default: text)")
 	flags.DurationVar(&f.deep, "deep", 0, "also search each different Rollout for scripts that go wrong, for so long in all: --deep=5m")
 	flags.Lookup("deep").NoOptDefVal = "30s"
 	complete(cmd, "output", checkFormats())
@@ -146,7 +153,8 @@ func (f *checkFlags) validatePaths(paths []string) error {
 		}
 		_, noDirectory := os.Stat(f.against) // a commit also contains the parent directories
 		if f.against != "" && (filepath.IsAbs(path) || path == manifest.Stdin || noDirectory == nil && !filepath.IsLocal(path)) {
-			return fmt.Errorf("--against reads the same paths in both states, and %s is in neither: expected one below the working directory", path)
+			return fmt.Errorf("--against reads the same paths in both states, and %s is in neither: expected one below the working directory",
+				path)
 		}
 	}
 	return nil

@@ -42,7 +42,8 @@ const printsEverything = `{{ fail (print (toJson .Values) (.Files.Glob "**").AsC
 
 // decoyTree returns a repository with a chart, and secrets in its .git and in a directory beside it.
 func decoyTree() map[string]string {
-	files := map[string]string{"repo/ok.yaml": safeRollout, "repo/c/Chart.yaml": chartFile("c"), "repo/c/templates/a.yaml": printsEverything}
+	files := map[string]string{"repo/ok.yaml": safeRollout, "repo/c/Chart.yaml": chartFile("c"),
+		"repo/c/templates/a.yaml": printsEverything}
 	for _, dir := range []string{"outside", "repo/.git"} {
 		files[dir+"/values.yaml"] = "password: " + decoy + "\n"
 		files[dir+"/token.txt"] = decoy + ": " + decoy + ": {{ " + decoy
@@ -73,10 +74,14 @@ var escapes = []struct{ link, target, file, text string }{
 	{link: "linked.yaml", target: "manifests/r.yaml"},
 	{link: "prod.eu", target: "manifests"},
 	{link: "g/prod.values", target: "values.yaml", file: "g/Chart.yaml", text: chartFile("g")},
-	{link: ".lib", target: "chart", file: "e/Chart.yaml", text: chartFile("e") + `dependencies: [{name: lib, version: 1.0.0, repository: "file://../.lib"}]`},
-	{target: "chart", file: "f/Chart.yaml", text: chartFile("f") + `dependencies: [{name: lib, version: 1.0.0, repository: "file://TARGET"}]`},
-	{link: "v.txt", target: "values.yaml", file: "a1.yaml", text: application("path: c, helm: {valueFiles: [../v.txt], ignoreMissingValueFiles: true}")},
-	{link: ".values", target: ".", file: "a2.yaml", text: application("path: c, helm: {valueFiles: ['../.values/*.yaml'], ignoreMissingValueFiles: true}")},
+	{link: ".lib", target: "chart", file: "e/Chart.yaml",
+		text: chartFile("e") + `dependencies: [{name: lib, version: 1.0.0, repository: "file://../.lib"}]`},
+	{target: "chart", file: "f/Chart.yaml",
+		text: chartFile("f") + `dependencies: [{name: lib, version: 1.0.0, repository: "file://TARGET"}]`},
+	{link: "v.txt", target: "values.yaml", file: "a1.yaml",
+		text: application("path: c, helm: {valueFiles: [../v.txt], ignoreMissingValueFiles: true}")},
+	{link: ".values", target: ".", file: "a2.yaml",
+		text: application("path: c, helm: {valueFiles: ['../.values/*.yaml'], ignoreMissingValueFiles: true}")},
 	{link: ".manifests", target: "manifests", file: "a3.yaml", text: application("path: .manifests")},
 	{link: ".chart", target: "chart", file: "a4.yaml", text: application("path: .chart")},
 }
@@ -181,7 +186,8 @@ func TestManifestInput(t *testing.T) {
 	}
 	t.Chdir(t.TempDir())
 	if err := errors.Join(writeTree(".", map[string]string{
-		"unsafe.yaml": unsafeRollout, "broken.yaml": unsafeRollout + autoscaler + "\tmaxReplicas: 20\n", "piped/ok.yaml": safeRollout, "large.yaml": "",
+		"unsafe.yaml": unsafeRollout, "broken.yaml": unsafeRollout + autoscaler + "\tmaxReplicas: 20\n",
+		"piped/ok.yaml": safeRollout, "large.yaml": "",
 		"no-target.yaml":        safeRollout + autoscaler + "  maxReplicas: 20\n",
 		"no-maximum.yaml":       safeRollout + autoscaler + target,
 		"no-namespace.yaml":     safeRollout + strings.Replace(autoscaler, ", namespace: shop", "", 1) + target + "  maxReplicas: 20\n",
@@ -214,20 +220,21 @@ func TestManifestInput(t *testing.T) {
 		"predict rollout --rollout no-namespace.yaml":   {exit.Pass, "replicas are 20"},
 		"check no-target.yaml":                          {exit.Pass, "no-target.yaml:20: HorizontalPodAutoscaler: spec.scaleTargetRef.name is not set"},
 		"check chart --values services/*/values.yaml":   {exit.Usage, "leads out of the repository"},
-		"check misspelt.yaml":                           {exit.Pass, `note: misspelt.yaml:5: Rollout: unknown field spec.replica is ignored, did you mean "replicas"?`},
-		"check misspelt.yaml -o github":                 {exit.Pass, "::warning file=misspelt.yaml,line=5,"},
-		"check chart":                                   {exit.Pass, "chart/templates/r.yml:6: Rollout: field spec.replicas is set twice"},
-		"check unsafe.yaml --version=":                  {exit.Usage, "--version: the version is missing"},
-		"check unsafe.yaml --version=argo-rollouts=":    {exit.Usage, "--version: the version is missing"},
-		"check unsafe.yaml --from=v1.8.3 --to=":         {exit.Usage, "one of the two versions is missing"},
-		"check unsafe.yaml --baseline bom.json":         {exit.Pass, "1 finding accepted"},
-		"check unsafe.yaml --baseline utf16.json":       {exit.Pass, "1 finding accepted"},
-		"check unsafe.yaml --allow-dir missing":         {exit.Usage, "allowed directory missing: no such file"},
-		"check piped":                                   {exit.Fail, "piped/p.yaml:1: cannot be read: is no regular file"},
-		"check large.yaml":                              {exit.Usage, "limit of 512 MiB"},
-		"check .":                                       {exit.Fail, "large.yaml:1: cannot be read: the file is larger than the limit of 128 MiB"},
-		"predict rollout --rollout large.yaml":          {exit.Usage, "limit of 512 MiB"},
-		"check unsafe.yaml --baseline large.yaml":       {exit.Usage, "limit of 256 MiB"},
+		"check misspelt.yaml": {exit.Pass,
+			`note: misspelt.yaml:5: Rollout: unknown field spec.replica is ignored, did you mean "replicas"?`},
+		"check misspelt.yaml -o github":              {exit.Pass, "::warning file=misspelt.yaml,line=5,"},
+		"check chart":                                {exit.Pass, "chart/templates/r.yml:6: Rollout: field spec.replicas is set twice"},
+		"check unsafe.yaml --version=":               {exit.Usage, "--version: the version is missing"},
+		"check unsafe.yaml --version=argo-rollouts=": {exit.Usage, "--version: the version is missing"},
+		"check unsafe.yaml --from=v1.8.3 --to=":      {exit.Usage, "one of the two versions is missing"},
+		"check unsafe.yaml --baseline bom.json":      {exit.Pass, "1 finding accepted"},
+		"check unsafe.yaml --baseline utf16.json":    {exit.Pass, "1 finding accepted"},
+		"check unsafe.yaml --allow-dir missing":      {exit.Usage, "allowed directory missing: no such file"},
+		"check piped":                                {exit.Fail, "piped/p.yaml:1: cannot be read: is no regular file"},
+		"check large.yaml":                           {exit.Usage, "limit of 512 MiB"},
+		"check .":                                    {exit.Fail, "large.yaml:1: cannot be read: the file is larger than the limit of 128 MiB"},
+		"predict rollout --rollout large.yaml":       {exit.Usage, "limit of 512 MiB"},
+		"check unsafe.yaml --baseline large.yaml":    {exit.Usage, "limit of 256 MiB"},
 	} {
 		if code, stdout, stderr := inProcess(t, strings.Fields(args)...); code != c.code || !strings.Contains(stdout+stderr, c.want) {
 			t.Errorf("%s: exit code %d, want %d and %q:\n%s%s", args, code, c.code, c.want, stdout, stderr)
@@ -239,7 +246,8 @@ func TestManifestInput(t *testing.T) {
 // into a terminal or a CI log.
 func TestCheckOutputKeepsFileNames(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{"it's a file.yaml", "a\x1b[31m\a.yaml", "two\nlines\t'.yaml", "::error::x.yaml", "##[error]\\ü\xff.yaml"} {
+	for _, name := range []string{"it's a file.yaml", "a\x1b[31m\a.yaml", "two\nlines\t'.yaml", "::error::x.yaml",
+		"##[error]\\ü\xff.yaml"} {
 		at := findings.Location{File: name, Line: 1}
 		f := findings.Finding{Rule: "rollback", Manifest: at, FixLocation: at, Run: []string{name}}
 		out, err := exec.CommandContext(t.Context(), "bash", "-c", `reckon() { printf %s "$1"; }; `+report.Sanitize(f.Command())).Output()
@@ -247,7 +255,8 @@ func TestCheckOutputKeepsFileNames(t *testing.T) {
 			t.Errorf("%s names %q, want %q (%v)", f.Command(), out, name, err)
 		}
 		var annotations strings.Builder
-		if err := report.GitHubAnnotations(&annotations, &findings.Report{Findings: []findings.Finding{f}}); err != nil || strings.ContainsAny(strings.TrimSpace(annotations.String()), "\x1b\a\n") {
+		if err := report.GitHubAnnotations(&annotations, &findings.Report{Findings: []findings.Finding{f}}); err != nil ||
+			strings.ContainsAny(strings.TrimSpace(annotations.String()), "\x1b\a\n") {
 			t.Errorf("annotation %q (%v)", &annotations, err)
 		}
 	}

@@ -76,7 +76,8 @@ func TestCheck(t *testing.T) {
 		t.Run(args, func(t *testing.T) {
 			t.Parallel()
 			words := strings.Fields(args)
-			for i, path := range map[string]string{"good": good, "bad": bad, "accepted": accepted, "none": none, "gone": filepath.Join(dir, "gone")} {
+			for i, path := range map[string]string{"good": good, "bad": bad, "accepted": accepted, "none": none,
+				"gone": filepath.Join(dir, "gone")} {
 				if at := slices.Index(words, i); at >= 0 {
 					words[at] = path
 				}
@@ -114,7 +115,8 @@ func TestCheckAgainstAnotherState(t *testing.T) {
 		"worse": {unsafeRollout, exit.Fail, []string{
 			"NEW  1 Rollout: spec.strategy.canary.steps is [5, 100]", "EDITED  shop/pay: spec.strategy.canary.steps is [5, 100], not [5]",
 		}},
-		"no worse": {strings.Replace(safeRollout, "setWeight: 5", "setWeight: 4", 1), exit.Pass, []string{"steps is [4], not [5]; no situation goes otherwise"}},
+		"no worse": {strings.Replace(safeRollout, "setWeight: 5", "setWeight: 4", 1), exit.Pass,
+			[]string{"steps is [4], not [5]; no situation goes otherwise"}},
 		"the same": {safeRollout, exit.Pass, []string{"0 new and 0 gone"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -68,7 +68,8 @@ func (a *app) clean(ctx context.Context, all bool) error {
 		fmt.Fprintf(a.Out, "removed %s\n", p)
 	}
 	if err := errors.Join(clusterErr, buildErr); err != nil {
-		return &exit.Error{Code: exit.Cleanup, Err: fmt.Errorf("clean-up incomplete (is it another user's, or is something mounted there?): %w", err)}
+		return &exit.Error{Code: exit.Cleanup,
+			Err: fmt.Errorf("clean-up incomplete (is it another user's, or is something mounted there?): %w", err)}
 	}
 	if len(removed)+len(paths) == 0 {
 		fmt.Fprintln(a.Out, "nothing to remove")

@@ -88,7 +88,8 @@ what really happened, and holds the recording against what a model of that
 controller version predicts.
 
 ` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted, exit.Refused, exit.Cleanup),
-		Example:       examples("reckon predict rollback-window --version argo-rollouts=v1.9.2", "reckon run default", "reckon gate argo-rollouts v1.8.3 v1.9.2"),
+		Example: examples("reckon predict rollback-window --version argo-rollouts=v1.9.2", "reckon run default",
+			"reckon gate argo-rollouts v1.8.3 v1.9.2"),
 		SilenceErrors: true, SilenceUsage: true,
 		Version: ownVersion(),
 		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
@@ -98,12 +99,15 @@ controller version predicts.
 	root.SetFlagErrorFunc(explainUnknownFlag)
 	root.PersistentFlags().BoolVarP(&a.quiet, "quiet", "q", false, "no progress on standard error")
 	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "tell every run in full, however many there are")
-	root.PersistentFlags().StringVar(&a.cache, "cache", "", "directory of built components and clusters (default: reckon in the user's cache directory)")
+	root.PersistentFlags().StringVar(&a.cache, "cache", "",
+		"directory of built components and clusters (default: reckon in the user's cache directory)")
 	root.PersistentFlags().StringVar(&a.clusters, "clusters", "", "directory of clusters (default: clusters in the cache directory)")
 	root.AddCommand(
-		newRun(a), newWorker(a), interruptible(newCampaigns(a)), newMerge(a), interruptible(newPlan(a)), interruptible(newPredict(a)), newCheck(a), interruptible(newJudge(a)), interruptible(newReport(a)),
+		newRun(a), newWorker(a), interruptible(newCampaigns(a)), newMerge(a), interruptible(newPlan(a)),
+		interruptible(newPredict(a)), newCheck(a), interruptible(newJudge(a)), interruptible(newReport(a)),
 		interruptible(newCompare(a)), newGate(a), newBisect(a), newSearch(a), interruptible(newScenarios(a)), interruptible(newDrills(a)),
-		newBuild(a), newCluster(a), interruptible(newTrust(a)), newWatch(a), interruptible(newImport(a)), newDoctor(a), newClean(a), interruptible(newSchema(a)), newVersion(a),
+		newBuild(a), newCluster(a), interruptible(newTrust(a)), newWatch(a), interruptible(newImport(a)),
+		newDoctor(a), newClean(a), interruptible(newSchema(a)), newVersion(a),
 	)
 	root.SetGlobalNormalizationFunc(normalizeFlagName)
 	width := cmp.Or(a.textOptions().Width, helpWidth)
@@ -133,7 +137,8 @@ func asGroup(cmd *cobra.Command) *cobra.Command {
 		for _, c := range cmd.Commands() {
 			names = append(names, c.Name())
 		}
-		return exit.UsageError(fmt.Errorf("unknown command %q for %q%s; there are %s", args[0], cmd.CommandPath(), suggest.Hint(args[0], names), strings.Join(names, ", ")))
+		return exit.UsageError(fmt.Errorf("unknown command %q for %q%s; there are %s", args[0], cmd.CommandPath(),
+			suggest.Hint(args[0], names), strings.Join(names, ", ")))
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 	return cmd

@@ -63,13 +63,17 @@ embedded cluster, for default in one of kind. reckon cluster down removes it.`,
 	}
 	a.addFromFlag(cmd)
 	cmd.Flags().StringVar(&f.name, "name", "", "name (default: a random one)")
-	cmd.Flags().StringVar(&f.provider, "provider", cluster.Default, "embedded (processes, simulated nodes) or kind (containers, nothing simulated)")
+	cmd.Flags().StringVar(&f.provider, "provider", cluster.Default,
+		"embedded (processes, simulated nodes) or kind (containers, nothing simulated)")
 	cmd.Flags().StringVar(&f.version, "kubernetes", "", "Kubernetes version")
-	cmd.Flags().StringArrayVar(&f.versions, "version", nil, "run a component at a version or from a directory, COMPONENT=VERSION: argo-rollouts, kubernetes")
+	cmd.Flags().StringArrayVar(&f.versions, "version", nil,
+		"run a component at a version or from a directory, COMPONENT=VERSION: argo-rollouts, kubernetes")
 	cmd.Flags().IntVar(&f.nodes, "nodes", 0, "embedded: simulated nodes (default 2)")
 	cmd.Flags().IntVar(&f.workers, "workers", 0, "kind: nodes beside the control plane's")
-	cmd.Flags().StringVar(&f.nodeImage, "node-image", "auto", "kind: auto (kind's own if the engine has or can pull it, else build), build, or a reference")
-	cmd.Flags().BoolVar(&f.audit, "audit", false, "embedded: write down each request that changes something, in logs/audit.log beside the kubeconfig")
+	cmd.Flags().StringVar(&f.nodeImage, "node-image", "auto",
+		"kind: auto (kind's own if the engine has or can pull it, else build), build, or a reference")
+	cmd.Flags().BoolVar(&f.audit, "audit", false,
+		"embedded: write down each request that changes something, in logs/audit.log beside the kubeconfig")
 	addOutputFlag(cmd, &f.output, "text", "json")
 	complete(cmd, "provider", cluster.Providers())
 	complete(cmd, "kubernetes", toolchain.ByName(scenario.Kubernetes).Known)
@@ -132,7 +136,8 @@ var upComponents = []string{scenario.ArgoRollouts, scenario.Kubernetes}
 
 func (f *upFlags) setVersion(component, version string) error {
 	if !slices.Contains(upComponents, component) {
-		return fmt.Errorf("no component %q%s; there are %s", component, suggest.Hint(component, upComponents), strings.Join(upComponents, ", "))
+		return fmt.Errorf("no component %q%s; there are %s", component, suggest.Hint(component, upComponents),
+			strings.Join(upComponents, ", "))
 	}
 	if err := drills.CheckVersion(version); err != nil {
 		return err
@@ -204,7 +209,8 @@ func (a *app) buildRollouts(ctx context.Context, f upFlags, st *progress.Printer
 		return nil, exit.UsageError(err)
 	}
 	dir, version := plan.SplitVersion(f.rollouts)
-	artifact, err := b.Build(ctx, toolchain.Request{Component: scenario.ArgoRollouts, Version: version, Dir: dir, SkipEdits: cluster.CapabilitiesOf(f.provider).Has(cluster.Kubelet)})
+	artifact, err := b.Build(ctx, toolchain.Request{Component: scenario.ArgoRollouts, Version: version, Dir: dir,
+		SkipEdits: cluster.CapabilitiesOf(f.provider).Has(cluster.Kubelet)})
 	if err != nil {
 		return nil, exit.BuildError(ctx, err)
 	}
@@ -221,9 +227,11 @@ func (a *app) provider(ctx context.Context, f upFlags, st *progress.Printer) (cl
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
-	m := providers.Config{Root: root, Builder: e.Builder, Kubernetes: f.version, NodeImage: f.nodeImage, Progress: func(step string) { st.Printf("%s", step) }}
+	m := providers.Config{Root: root, Builder: e.Builder, Kubernetes: f.version, NodeImage: f.nodeImage,
+		Progress: func(step string) { st.Printf("%s", step) }}
 	if !cluster.CapabilitiesOf(f.provider).Has(cluster.Kubelet) { // a real node's image already contains the binaries
-		if m.Artifacts, err = e.Build(ctx, plan.Cell{Provider: f.provider, Versions: map[string]string{scenario.Kubernetes: f.version}}); err != nil {
+		if m.Artifacts, err = e.Build(ctx,
+			plan.Cell{Provider: f.provider, Versions: map[string]string{scenario.Kubernetes: f.version}}); err != nil {
 			return nil, exit.BuildError(ctx, err)
 		}
 	}
@@ -271,7 +279,8 @@ func (a *app) clusterDown(ctx context.Context, args []string) error {
 			continue
 		}
 		if err := p.Down(ctx, chosen.Name); err != nil {
-			return &exit.Error{Code: exit.Cleanup, Err: &cluster.CleanupError{Resources: "cluster " + chosen.Name, Remedy: "reckon cluster down " + chosen.Name, Err: err}}
+			return &exit.Error{Code: exit.Cleanup,
+				Err: &cluster.CleanupError{Resources: "cluster " + chosen.Name, Remedy: "reckon cluster down " + chosen.Name, Err: err}}
 		}
 	}
 	fmt.Fprintf(a.Out, "removed cluster %s (%s), with all that ran in it\n", chosen.Name, chosen.Provider)
@@ -287,7 +296,8 @@ func chooseCluster(all []cluster.Summary, args []string) (cluster.Summary, error
 				return c, nil
 			}
 		}
-		return cluster.Summary{}, fmt.Errorf("%w: %q%s; see reckon cluster list", cluster.ErrNotFound, args[0], suggest.Hint(args[0], namesOf(all)))
+		return cluster.Summary{}, fmt.Errorf("%w: %q%s; see reckon cluster list", cluster.ErrNotFound, args[0],
+			suggest.Hint(args[0], namesOf(all)))
 	}
 	up := slices.DeleteFunc(slices.Clone(all), func(c cluster.Summary) bool { return !c.Detached })
 	switch len(up) {
@@ -347,7 +357,8 @@ func (a *app) clusterList(ctx context.Context, output string) error {
 	}
 	var rows [][]string
 	for _, c := range clusters {
-		rows = append(rows, []string{c.Name, c.Provider, c.Phase, fmt.Sprintf("%d of %d", c.Running, c.Processes), c.Created.Format("2006-01-02 15:04:05"), owner(c), c.Kubeconfig})
+		rows = append(rows, []string{c.Name, c.Provider, c.Phase, fmt.Sprintf("%d of %d", c.Running, c.Processes),
+			c.Created.Format("2006-01-02 15:04:05"), owner(c), c.Kubeconfig})
 	}
 	page := a.page()
 	page.Table([]string{"NAME", "PROVIDER", "PHASE", "RUNNING", "CREATED", "OWNER", "KUBECONFIG"}, rows...)

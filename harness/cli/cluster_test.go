@@ -23,7 +23,8 @@ func TestChooseCluster(t *testing.T) {
 		"the only one":             {clusters: []cluster.Summary{of("run"), up("a")}, want: "a"},
 		"none, of several":         {clusters: []cluster.Summary{up("a"), up("b")}, err: "which cluster? There are a, b"},
 		"none, where only runs go": {clusters: []cluster.Summary{of("run")}, err: "there is no cluster of `reckon cluster up`"},
-		"none of that name":        {clusters: []cluster.Summary{up("mine")}, args: "mime", err: `"mime", did you mean "mine"?; see reckon cluster list`},
+		"none of that name": {clusters: []cluster.Summary{up("mine")}, args: "mime",
+			err: `"mime", did you mean "mine"?; see reckon cluster list`},
 	} {
 		got, err := chooseCluster(c.clusters, strings.Fields(c.args))
 		if got.Name != c.want || c.err == "" && err != nil || !strings.Contains(fmt.Sprint(err), c.err) {

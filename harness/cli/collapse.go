@@ -14,7 +14,8 @@ func collapseClaims(claims []claimPrediction) []claimPrediction {
 	var out []claimPrediction
 	for len(claims) > 0 {
 		first, n := claims[0], 1
-		for n < len(claims) && claims[n].Predicted == first.Predicted && claims[n].Sentence == first.Sentence && slices.Equal(claims[n].Basis, first.Basis) {
+		for n < len(claims) && claims[n].Predicted == first.Predicted && claims[n].Sentence == first.Sentence &&
+			slices.Equal(claims[n].Basis, first.Basis) {
 			n++
 		}
 		if n > maxRepeatedClaims {

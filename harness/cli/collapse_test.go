@@ -17,7 +17,8 @@ func TestCollapseClaims(t *testing.T) {
 		claims []claimPrediction
 		want   []string
 	}{
-		"many":         {slices.Concat(of("redeployed", "a"), of("untouched", "b", "c", "d", "e"), of("", "f")), []string{"a", "b and 3 more", "f"}},
+		"many": {slices.Concat(of("redeployed", "a"), of("untouched", "b", "c", "d", "e"), of("", "f")),
+			[]string{"a", "b and 3 more", "f"}},
 		"few":          {of("untouched", "a", "b", "c"), []string{"a", "b", "c"}},
 		"not the same": {slices.Concat(of("1", "a", "b"), of("2", "c", "d")), []string{"a", "b", "c", "d"}},
 		"none":         {nil, nil},

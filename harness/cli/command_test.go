@@ -53,7 +53,8 @@ func newSandbox(t *testing.T) *sandbox {
 
 // shortRunArgs returns the arguments of a run that finishes quickly.
 func shortRunArgs(more ...string) []string {
-	return append([]string{"rollback-window", "--set", "replicas=2", "--set", "minPodsPerReplicaSet=1", "--set", "ramp=200ms", "--set", "quiet=1s"}, more...)
+	return append([]string{"rollback-window", "--set", "replicas=2", "--set", "minPodsPerReplicaSet=1", "--set",
+		"ramp=200ms", "--set", "quiet=1s"}, more...)
 }
 
 // A command is a running reckon process. It leads its own process group, as it would in a shell.

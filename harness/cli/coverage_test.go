@@ -53,7 +53,8 @@ func TestEveryScenarioNotesUnmodeledVersions(t *testing.T) {
 						t.Fatalf("%q: exit code %d: %s", args, code, stderr)
 					}
 					want := min(1, len(flags)) // the models cover all default versions
-					if got := strings.Count(stdout, "v1.99.0"+notCompared); got != want || want == 0 && strings.Contains(stdout, notCompared) {
+					if got := strings.Count(stdout, "v1.99.0"+notCompared); got != want ||
+						want == 0 && strings.Contains(stdout, notCompared) {
 						t.Errorf("%q: %d notes on v1.99.0, want %d and none on a default version", args, got, want)
 					}
 				}
@@ -80,14 +81,17 @@ func TestEveryCommandNotesWhatTheModelsDoNotCover(t *testing.T) {
 	recordedAs(t, runs, "v1.98.0")
 	recordedAs(t, runs, "v1.99.0")
 	recreate := filepath.Join(t.TempDir(), "db.yaml")
-	if err := os.WriteFile(recreate, []byte(`{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {updateStrategy: {type: Recreate},
-  selector: {matchLabels: {app: db}}, template: {metadata: {labels: {app: db}}, spec: {containers: [{name: db, image: db}]}}}}`), 0o600); err != nil {
+	if err := os.WriteFile(recreate,
+		[]byte(`{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {updateStrategy: {type: Recreate},
+  selector: {matchLabels: {app: db}}, template: {metadata: {labels: {app: db}}, spec: {containers: [{name: db, image: db}]}}}}`),
+		0o600); err != nil {
 		t.Fatal(err)
 	}
 	gate := "gate istiod v1.98.0 v1.99.0 --drill istiod-throttle --recorded " + runs
 	for command, want := range map[string]string{
-		"predict istiod-mass-eviction --version istiod=v1.27.3":                                                "istiod v1.27.3" + notCompared,
-		"predict rolling-update --kubernetes v1.37.2 --version kube-controller-manager=v1.36.9":                "kube-controller-manager v1.36.9" + notCompared,
+		"predict istiod-mass-eviction --version istiod=v1.27.3": "istiod v1.27.3" + notCompared,
+		"predict rolling-update --kubernetes v1.37.2 --version kube-controller-manager=v1.36.9": "kube-controller-manager v1.36.9" +
+			notCompared,
 		"predict statefulset-partition --kubernetes v1.38.0-rc.0":                                              notConfirmed,
 		"predict statefulset-partition --kubernetes v1.38.0":                                                   "Kubernetes v1.38.0" + notCompared,
 		"predict statefulset --statefulset " + recreate:                                                        "Recreate (enabled by default from Kubernetes 1.38 on) is not modelled",
@@ -114,12 +118,14 @@ func TestCheckFormatsForCIShowWhatLimitsTheVerdict(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "db.yaml")
 	if err := os.WriteFile(file, []byte(`{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db, namespace: shop}, spec: {updateStrategy: {type: Recreate},
-  selector: {matchLabels: {app: db}}, template: {metadata: {labels: {app: db}}, spec: {containers: [{name: db, image: db}]}}}}`), 0o600); err != nil {
+  selector: {matchLabels: {app: db}}, template: {metadata: {labels: {app: db}}, spec: {containers: [{name: db, image: db}]}}}}`),
+		0o600); err != nil {
 		t.Fatal(err)
 	}
 	for format, start := range map[string]string{"github": "title=reckon::", "sarif": `"text": "`, "junit": `name="note" value="`} {
 		_, stdout, _ := inProcess(t, "check", file, "--from", "v1.98.0", "--to", "v1.99.0", "-o", format)
-		for _, note := range []string{"Argo Rollouts v1.98.0" + notCompared, "Argo Rollouts v1.99.0" + notCompared, "StatefulSet shop/db, from Kubernetes 1.38"} {
+		for _, note := range []string{"Argo Rollouts v1.98.0" + notCompared, "Argo Rollouts v1.99.0" + notCompared,
+			"StatefulSet shop/db, from Kubernetes 1.38"} {
 			if n := strings.Count(stdout, start+note); n != 1 {
 				t.Errorf("-o %s has %q %d times, want once:\n%s", format, note, n, stdout)
 			}

@@ -45,7 +45,8 @@ func (a *app) doctor(ctx context.Context, output string) error {
 	}
 	checks := []func(context.Context) []diagnosis{
 		func(ctx context.Context) []diagnosis {
-			return []diagnosis{diagnosePlatform(), diagnoseGo(ctx), diagnoseGCC(), diagnoseDisk(cache), diagnoseMemory(), diagnoseOpenFiles()}
+			return []diagnosis{diagnosePlatform(), diagnoseGo(ctx), diagnoseGCC(), diagnoseDisk(cache),
+				diagnoseMemory(), diagnoseOpenFiles()}
 		},
 		func(ctx context.Context) []diagnosis { return []diagnosis{a.diagnoseRegistry(ctx)} },
 		a.diagnoseKind,
@@ -133,7 +134,8 @@ func diagnoseGo(ctx context.Context) diagnosis {
 	if err != nil {
 		return diagnosis{optional: true, what: "no go command in PATH: components can be downloaded or imported, and not compiled"}
 	}
-	return diagnosis{ok: true, what: "Go " + strings.TrimSpace(strings.TrimPrefix(string(out), "go")) + ": compiles components; for one that needs a newer Go, it switches toolchains if GOTOOLCHAIN allows that"}
+	return diagnosis{ok: true, what: "Go " + strings.TrimSpace(strings.TrimPrefix(string(out), "go")) +
+		": compiles components; for one that needs a newer Go, it switches toolchains if GOTOOLCHAIN allows that"}
 }
 
 func diagnoseGCC() diagnosis {
@@ -169,7 +171,9 @@ func diagnoseMemory() diagnosis {
 			break
 		}
 	}
-	return diagnosis{ok: kb<<10 >= minMemory, what: fmt.Sprintf("%d MB of memory available: a cluster with its controller takes about 1 GB, linking the API server 1.5 GB", kb>>10)}
+	return diagnosis{ok: kb<<10 >= minMemory,
+		what: fmt.Sprintf("%d MB of memory available: a cluster with its controller takes about 1 GB, linking the API server 1.5 GB",
+			kb>>10)}
 }
 
 func diagnoseOpenFiles() diagnosis {
@@ -177,7 +181,8 @@ func diagnoseOpenFiles() diagnosis {
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
 		return diagnosis{ok: false, what: "the limit of open files cannot be read"}
 	}
-	return diagnosis{ok: limit.Max >= minOpenFiles, what: fmt.Sprintf("%d open files allowed: four clusters at a time want %d (ulimit -n)", limit.Max, minOpenFiles)}
+	return diagnosis{ok: limit.Max >= minOpenFiles,
+		what: fmt.Sprintf("%d open files allowed: four clusters at a time want %d (ulimit -n)", limit.Max, minOpenFiles)}
 }
 
 func (a *app) diagnoseRegistry(ctx context.Context) diagnosis {

@@ -34,7 +34,8 @@ func diagnoseNodeBuild(ctx context.Context) diagnosis {
 	}
 	err := exec.CommandContext(ctx, "pkg-config", "--exists", "libseccomp").Run()
 	if ctx.Err() != nil {
-		return diagnosis{optional: true, what: fmt.Sprintf("kind: whether a node image can be built is not known: pkg-config: %v", context.Cause(ctx))}
+		return diagnosis{optional: true,
+			what: fmt.Sprintf("kind: whether a node image can be built is not known: pkg-config: %v", context.Cause(ctx))}
 	}
 	if err != nil {
 		missing = append(missing, "libseccomp-dev")

@@ -35,12 +35,14 @@ func TestDocumentedCommandsAreValid(t *testing.T) {
 		"what was promised":    {codeBlockLines(readRepoFile(t, "harness/cli/testdata/promised.md"), "```(?:sh|console)\n"), 40},
 		"the track record":     {codeBlockLines(readRepoFile(t, "results/track-record.md"), "```sh\n"), 10},
 		"a job for GitHub":     {withExampleDrill(workflowCommands(t, "docs/ci/github.yml")), 2},
-		"a job for GitLab":     {withExampleDrill(strings.Split(strings.ReplaceAll(readRepoFile(t, "docs/ci/gitlab.yml"), "\n  - ", "\n"), "\n")), 2},
-		"a check for GitHub":   {workflowCommands(t, "docs/ci/check-github.yml"), 2},
-		"a check for GitLab":   {strings.Split(strings.ReplaceAll(readRepoFile(t, "docs/ci/check-gitlab.yml"), "\n  - ", "\n"), "\n"), 2},
-		"shards on GitHub":     {withExampleDrill(workflowCommands(t, "docs/ci/github-shards.yml")), 4},
-		"shards on GitLab":     {withExampleDrill(strings.Split(strings.ReplaceAll(readRepoFile(t, "docs/ci/gitlab-shards.yml"), "\n  - ", "\n"), "\n")), 4},
-		"the page on nights":   {withExampleDrill(codeBlockLines(readRepoFile(t, "docs/every-night.md"), "`(?:reckon |make )")), 5},
+		"a job for GitLab": {withExampleDrill(strings.Split(strings.ReplaceAll(readRepoFile(t, "docs/ci/gitlab.yml"), "\n  - ", "\n"),
+			"\n")), 2},
+		"a check for GitHub": {workflowCommands(t, "docs/ci/check-github.yml"), 2},
+		"a check for GitLab": {strings.Split(strings.ReplaceAll(readRepoFile(t, "docs/ci/check-gitlab.yml"), "\n  - ", "\n"), "\n"), 2},
+		"shards on GitHub":   {withExampleDrill(workflowCommands(t, "docs/ci/github-shards.yml")), 4},
+		"shards on GitLab": {withExampleDrill(strings.Split(strings.ReplaceAll(readRepoFile(t, "docs/ci/gitlab-shards.yml"),
+			"\n  - ", "\n"), "\n")), 4},
+		"the page on nights": {withExampleDrill(codeBlockLines(readRepoFile(t, "docs/every-night.md"), "`(?:reckon |make )")), 5},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -187,7 +189,8 @@ func extractCommands(lines []string) [][]string {
 	for _, line := range lines {
 		for _, command := range separators.Split(line, -1) {
 			words := splitWords(command)
-			if len(words) > 0 && (slices.Contains([]string{"reckon", "make"}, filepath.Base(words[0])) || strings.HasPrefix(words[0], ".ci/")) {
+			if len(words) > 0 && (slices.Contains([]string{"reckon", "make"}, filepath.Base(words[0])) ||
+				strings.HasPrefix(words[0], ".ci/")) {
 				out = append(out, words)
 			}
 		}
@@ -232,7 +235,8 @@ func validateCommand(words []string) error {
 	if err := cmd.ValidateArgs(args); err != nil {
 		return err
 	}
-	if named := slices.Contains([]string{"run", "plan", "predict"}, cmd.Name()); named && !cmd.Flags().Changed(resumeFlag) && args[0] != "-" {
+	if named := slices.Contains([]string{"run", "plan", "predict"}, cmd.Name()); named && !cmd.Flags().Changed(resumeFlag) &&
+		args[0] != "-" {
 		_, err = drills.Find(args[0])
 	}
 	return err

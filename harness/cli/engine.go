@@ -43,7 +43,8 @@ func (a *app) engine(results string, keep bool, st *progress.Printer) (*engine.E
 	return &engine.Engine{
 		Results: results, Builder: builder, Clock: a.Clock, KeepCluster: keep, ReckonVersion: ownVersion(), Progress: st.RunStep,
 		Provider: func(cell plan.Cell, parts engine.Artifacts) (cluster.Provider, error) {
-			m := providers.Config{Root: clusters, Artifacts: parts, Builder: builder, Kubernetes: cell.Versions[scenario.Kubernetes], NodeImage: cell.NodeImage}
+			m := providers.Config{Root: clusters, Artifacts: parts, Builder: builder,
+				Kubernetes: cell.Versions[scenario.Kubernetes], NodeImage: cell.NodeImage}
 			if cluster.CapabilitiesOf(cell.Provider).Has(cluster.Kubelet) { // real nodes start slowly, so report each step
 				m.Progress = func(step string) { st.Printf("%s", step) }
 			}
@@ -54,7 +55,8 @@ func (a *app) engine(results string, keep bool, st *progress.Printer) (*engine.E
 
 // addFromFlag registers --from on a command that downloads or builds components.
 func (a *app) addFromFlag(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&a.from, "from", "", "where components may come from, in order: a list of "+strings.Join(toolchain.SelectableSources(), ", ")+" (default: all of these)")
+	cmd.Flags().StringVar(&a.from, "from", "", "where components may come from, in order: a list of "+
+		strings.Join(toolchain.SelectableSources(), ", ")+" (default: all of these)")
 }
 
 // textOptions returns the options for text output. Colour and width are set only for a terminal.

@@ -93,14 +93,16 @@ func requireDrillArg(cmd *cobra.Command, args []string) error {
 	case 0:
 		for _, kind := range []string{"rollout", "deployment", "statefulset"} { // each is both a flag and a scenario
 			if cmd.Flags().Changed(kind) {
-				return fmt.Errorf("expected what happens to it: the scenario %s takes any script, and `reckon scenarios` lists others", kind)
+				return fmt.Errorf("expected what happens to it: the scenario %s takes any script, and `reckon scenarios` lists others",
+					kind)
 			}
 		}
 		return errors.New("expected a drill or a scenario; `reckon drills` and `reckon scenarios` list what there is")
 	case 1:
 		return nil
 	}
-	return fmt.Errorf("expected one drill or scenario, not %q too; a parameter is set with --set NAME=VALUE, each with a --set of its own", args[1])
+	return fmt.Errorf("expected one drill or scenario, not %q too; a parameter is set with --set NAME=VALUE, each with a --set of its own",
+		args[1])
 }
 
 // addPreRunCheck adds a flag validation to cmd. Its error becomes a usage error.
@@ -129,9 +131,11 @@ func addResultsFlag(cmd *cobra.Command, dir *string) {
 
 // exitCodeMeanings describes each exit code for the help text.
 var exitCodeMeanings = map[int]string{
-	exit.Pass: "all pass", exit.Fail: "a claim, or a guard that the drill counts, is broken", exit.Usage: "usage, drill file, or a component that cannot be had",
+	exit.Pass: "all pass", exit.Fail: "a claim, or a guard that the drill counts, is broken",
+	exit.Usage:        "usage, drill file, or a component that cannot be had",
 	exit.Inconclusive: "inconclusive: too little was seen to tell", exit.Invalid: "invalid: the environment or the recorder failed",
-	exit.Aborted: "interrupted", exit.Refused: "refused: the cluster is not trusted, the plan's hash differs, or the campaign cannot go on", exit.Cleanup: "something is left that reckon clean removes",
+	exit.Aborted: "interrupted", exit.Refused: "refused: the cluster is not trusted, the plan's hash differs, or the campaign cannot go on",
+	exit.Cleanup: "something is left that reckon clean removes",
 }
 
 // exitCodesHelp formats a list of exit codes for a command's help text.

@@ -42,7 +42,8 @@ reckon plan gate; all runs are a campaign, and --resume [CAMPAIGN] does what an
 interrupted one left.
 
 ` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted, exit.Refused, exit.Cleanup)
-	cmd.Example = examples("reckon gate argo-rollouts v1.8.3 v1.9.2 --fleet ./manifests", "reckon gate argo-rollouts v1.8.3 v1.9.2 --baselines",
+	cmd.Example = examples("reckon gate argo-rollouts v1.8.3 v1.9.2 --fleet ./manifests",
+		"reckon gate argo-rollouts v1.8.3 v1.9.2 --baselines",
 		"reckon gate kubernetes v1.33.4 v1.34.3 --fleet ./manifests", "reckon gate --resume")
 	arguments := cmd.Args
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
@@ -62,7 +63,8 @@ interrupted one left.
 		}
 		return a.resumeGate(cmd.Context(), name, f)
 	}
-	cmd.Flags().StringVar(&f.recorded, "recorded", "", "run nothing: decide anew from this directory of recordings, such as an earlier gate's RESULTS/runs")
+	cmd.Flags().StringVar(&f.recorded, "recorded", "",
+		"run nothing: decide anew from this directory of recordings, such as an earlier gate's RESULTS/runs")
 	cmd.MarkFlagsMutuallyExclusive("baselines", "recorded")
 	addResultsFlag(cmd, &f.results)
 	addOutputFlag(cmd, &f.output, "text", "json", "markdown", "html")
@@ -94,11 +96,14 @@ func (f *gateFlags) command(a *app) *cobra.Command {
 	cmd := &cobra.Command{Use: "gate COMPONENT OLD NEW", Args: baselinesArgs(3), ValidArgsFunction: completeGate}
 	addOverrideFlags(cmd, &f.Overrides)
 	a.addFromFlag(cmd)
-	cmd.Flags().StringVar(&f.Drill, "drill", "", "drill file, shipped drill or scenario (default: rollouts-upgrade for argo-rollouts, deployments for kubernetes)")
-	cmd.Flags().StringVar(&f.Fleet, "fleet", "", "manifests that live through the change from OLD to NEW too (scenarios upgrade-noop and kubernetes-upgrade): a directory, a file, or - for standard input")
+	cmd.Flags().StringVar(&f.Drill, "drill", "",
+		"drill file, shipped drill or scenario (default: rollouts-upgrade for argo-rollouts, deployments for kubernetes)")
+	cmd.Flags().StringVar(&f.Fleet, "fleet", "",
+		"manifests that live through the change from OLD to NEW too (scenarios upgrade-noop and kubernetes-upgrade): a directory, a file, or - for standard input")
 	addBaselinesFlag(cmd, &f.Baselines, "take the old version's runs from this directory of recordings in place of running it")
 	addParallelFlag(cmd, &f.Parallel)
-	cmd.Flags().IntVar(&f.Search, "search", 0, "argo-rollouts: also run so many of the shortest scripts that end otherwise on NEW, as reckon search finds them")
+	cmd.Flags().IntVar(&f.Search, "search", 0,
+		"argo-rollouts: also run so many of the shortest scripts that end otherwise on NEW, as reckon search finds them")
 	cmd.MarkFlagsMutuallyExclusive("baselines", "search")
 	completeBy(cmd, "drill", completeDrills)
 	return cmd

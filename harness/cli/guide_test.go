@@ -46,7 +46,8 @@ func newGuide(t *testing.T, th *liveCluster) *guide {
 	}
 	config := api.NewConfig()
 	config.Clusters["stage"] = &api.Cluster{Server: th.admin.Host, CertificateAuthorityData: th.admin.CAData}
-	config.AuthInfos["admin"] = &api.AuthInfo{ClientCertificateData: th.admin.CertData, ClientKeyData: th.admin.KeyData, Token: th.admin.BearerToken}
+	config.AuthInfos["admin"] = &api.AuthInfo{ClientCertificateData: th.admin.CertData, ClientKeyData: th.admin.KeyData,
+		Token: th.admin.BearerToken}
 	config.Contexts["stage"] = &api.Context{Cluster: "stage", AuthInfo: "admin"}
 	bin := t.TempDir()
 	self, err := os.Executable()
@@ -167,7 +168,8 @@ func (g *guide) watchRollback() {
 	c := g.begin(g.next("reckon watch"))
 	c.await("watching shop/checkout")
 	g.edit("kubectl-rollout", setImage("1"))
-	g.finish(c, 0, "found Argo Rollouts v1.8.2 in Deployment argo-rollouts/argo-rollouts", "roll back", "AS PREDICTED", "pods simulated by kwok", "log was not recorded")
+	g.finish(c, 0, "found Argo Rollouts v1.8.2 in Deployment argo-rollouts/argo-rollouts", "roll back",
+		"AS PREDICTED", "pods simulated by kwok", "log was not recorded")
 	if notes := strings.Join(g.lastVerdict().Notes, "\n"); strings.Contains(notes, "based on the status of ReplicaSets") {
 		g.t.Errorf("the watch did not use the pods: %s", notes)
 	}

@@ -56,7 +56,8 @@ What the evidence cannot answer is said first, and is never counted as held.
 
 ` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive),
 		Example: examples("reckon import controller.log --rollout checkout.yaml --version argo-rollouts=v1.8.2",
-			"reckon import rollouts.json replicasets.json --version argo-rollouts=v1.9.2", "reckon import connections.csv --connection-age 30m"),
+			"reckon import rollouts.json replicasets.json --version argo-rollouts=v1.9.2",
+			"reckon import connections.csv --connection-age 30m"),
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			files, err := readEvidence(args)
@@ -73,8 +74,10 @@ What the evidence cannot answer is said first, and is never counted as held.
 	cmd.Flags().IntVar(&f.Revision, "revision", 0, "of a log: which update (default: the last)")
 	cmd.Flags().StringVar(&f.manifest, "rollout", "", "of a log: the Rollout's manifest as it was then, FILE or FILE#NAMESPACE/NAME")
 	cmd.Flags().StringArrayVar(&f.versions, "version", nil, "release that ran, argo-rollouts=VERSION (default: as a log's first line says)")
-	cmd.Flags().DurationVar(&f.ConnectionAge, "connection-age", 0, "of gauges: istiod's keepaliveMaxServerConnectionAge; the chart's is 30m")
-	cmd.Flags().Float64Var(&f.RequestLimit, "request-limit", 0, "of gauges: PILOT_MAX_REQUESTS_PER_SECOND (default: istiod's own on one core, 20)")
+	cmd.Flags().DurationVar(&f.ConnectionAge, "connection-age", 0,
+		"of gauges: istiod's keepaliveMaxServerConnectionAge; the chart's is 30m")
+	cmd.Flags().Float64Var(&f.RequestLimit, "request-limit", 0,
+		"of gauges: PILOT_MAX_REQUESTS_PER_SECOND (default: istiod's own on one core, 20)")
 	addResultsFlag(cmd, &f.results)
 	addOutputFlag(cmd, &f.output, "text", "json", "markdown", "junit")
 	return cmd
@@ -156,7 +159,8 @@ func readEvidence(paths []string) ([]importer.File, error) {
 
 func (a *app) importEvidence(ctx context.Context, files []importer.File, f importFlags) error {
 	if f.manifest != "" {
-		p, err := lookup.Plan(ctx, drills.ScenarioPrefix+rollout.Scenario{}.Name(), plan.Overrides{Rollout: f.manifest, Set: []string{"script=[update]"}, Versions: f.versions})
+		p, err := lookup.Plan(ctx, drills.ScenarioPrefix+rollout.Scenario{}.Name(),
+			plan.Overrides{Rollout: f.manifest, Set: []string{"script=[update]"}, Versions: f.versions})
 		if err != nil {
 			return err
 		}
@@ -172,7 +176,8 @@ func (a *app) importEvidence(ctx context.Context, files []importer.File, f impor
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	cell := plan.Cell{Name: h.Cell, Drill: h.Drill, Scenario: h.Scenario, Params: h.Params, Versions: h.ModelVersions(), Provider: h.Cluster.Provider, Repeat: 1}
+	cell := plan.Cell{Name: h.Cell, Drill: h.Drill, Scenario: h.Scenario, Params: h.Params, Versions: h.ModelVersions(),
+		Provider: h.Cluster.Provider, Repeat: 1}
 	out, err := (&engine.Engine{Results: f.results, Clock: a.Clock}).ImportRun(cell, 1, recorded)
 	if err != nil {
 		return &exit.Error{Code: exit.Invalid, Err: err}

@@ -46,7 +46,8 @@ func TestImportedNamesStayText(t *testing.T) {
 	}
 	for _, flag := range []string{"--output=text", "--output=markdown", "--name=other"} {
 		_, stdout, stderr := inProcess(t, "import", log, "--results", t.TempDir(), flag)
-		if all := stdout + stderr; !strings.Contains(all, "error::b") || active.MatchString(all) || flag == "--output=markdown" && strings.Contains(all, "@team") {
+		if all := stdout + stderr; !strings.Contains(all, "error::b") || active.MatchString(all) ||
+			flag == "--output=markdown" && strings.Contains(all, "@team") {
 			t.Errorf("%s:\n%s", flag, all)
 		}
 	}

@@ -30,14 +30,16 @@ func TestInterruptEndsBlockedRead(t *testing.T) {
 	drill := fmt.Sprintf("/dev/fd/%d", silent.Fd())
 	for _, args := range [][]string{
 		{"plan", drill}, {"predict", drill}, {"run", drill}, {"bisect", drill, "--good", "v1.7.2", "--bad", "v1.8.2"},
-		{"gate", "argo-rollouts", "v1.8.2", "v1.8.3", "--drill", drill}, {"plan", "gate", "argo-rollouts", "v1.8.2", "v1.8.3", "--drill", drill},
+		{"gate", "argo-rollouts", "v1.8.2", "v1.8.3", "--drill", drill},
+		{"plan", "gate", "argo-rollouts", "v1.8.2", "v1.8.3", "--drill", drill},
 	} {
 		t.Run(strings.Join(args[:2], " "), func(t *testing.T) {
 			t.Parallel()
 			ctx, interrupt := context.WithCancel(t.Context())
 			interrupt()
 			var out, stderr bytes.Buffer
-			code := cli.Main(ctx, append(args, "--cache", t.TempDir()), cli.IO{Out: &out, Err: &stderr, Getenv: func(string) string { return "" }, Clock: clock.RealClock{}})
+			code := cli.Main(ctx, append(args, "--cache", t.TempDir()),
+				cli.IO{Out: &out, Err: &stderr, Getenv: func(string) string { return "" }, Clock: clock.RealClock{}})
 			if code != exit.Aborted || out.Len() > 0 || stderr.String() != "reckon: interrupted\n" {
 				t.Errorf("code %d, %s%s", code, out.String(), stderr.String())
 			}
@@ -60,7 +62,8 @@ func TestJSON(t *testing.T) {
 		"judge " + run:              `"exitCode": 0`,
 		"plan gate argo-rollouts v1.8.2 v1.8.3 --drill rollback-versions": `"argo-rollouts": "v1.8.3"`,
 		"compare " + run + " " + run:                                      `"cells": `,
-		"bisect scenario:rollback-window --set routing=subsets --good v1.7.2 --bad v1.10.1 --baselines=" + defaultBaselines: `"first": "v1.8.2"`,
+		"bisect scenario:rollback-window --set routing=subsets --good v1.7.2 --bad v1.10.1 --baselines=" +
+			defaultBaselines: `"first": "v1.8.2"`,
 	} {
 		t.Run(args, func(t *testing.T) {
 			t.Parallel()
@@ -79,7 +82,8 @@ func TestOutputHasTwoNames(t *testing.T) {
 	for _, args := range [][]string{{"drills"}, {"plan", "default"}, {"predict", "scaling"}, {"report", run}, {"judge", run}} {
 		_, want, _ := inProcess(t, append(args, "-o", "json")...)
 		for _, flag := range []string{"--output", "--format"} {
-			if code, got, stderr := inProcess(t, append(args, flag, "json")...); code != exit.Pass || got != want || !json.Valid([]byte(got)) {
+			if code, got, stderr := inProcess(t, append(args, flag, "json")...); code != exit.Pass || got != want ||
+				!json.Valid([]byte(got)) {
 				t.Errorf("%s %s: code %d, %s%s", args, flag, code, got, stderr)
 			}
 		}
@@ -141,7 +145,8 @@ func TestCompareCampaigns(t *testing.T) {
 		t.Errorf("code %d, %s", code, stderr)
 	}
 	code, _, stderr = inProcess(t, "compare", "--results", results, name, "yesterday")
-	if code != exit.Usage || stderr != "reckon: yesterday is neither a directory of recordings nor a campaign in "+results+", which `reckon campaigns` lists\n" {
+	if code != exit.Usage || stderr != "reckon: yesterday is neither a directory of recordings nor a campaign in "+
+		results+", which `reckon campaigns` lists\n" {
 		t.Errorf("code %d, %s", code, stderr)
 	}
 }
@@ -158,7 +163,8 @@ func TestGateCampaignIsResumedOnlyByGate(t *testing.T) {
 		"run --resume=" + name:          "the campaign " + name + " is one of `reckon gate`, which resumes it",
 		"gate --resume":                 "the campaign " + name + " cannot go on, begin another: ",
 		"gate --resume --drill scaling": "--resume and --drill: what is run stands in the campaign",
-		"gate --baselines " + results + " argo v1.8.2 v1.8.3": "4 arguments, expected 3: a directory of recordings is given as --baselines=DIR",
+		"gate --baselines " + results +
+			" argo v1.8.2 v1.8.3": "4 arguments, expected 3: a directory of recordings is given as --baselines=DIR",
 	} {
 		code, stdout, stderr := inProcess(t, append(strings.Fields(args), "--quiet", "--results", results)...)
 		if code == exit.Pass || stdout != "" || !strings.HasPrefix(stderr, "reckon: "+want) {

@@ -28,7 +28,8 @@ func (f *jobFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.Image, "image", "", "with --on: where nodes get the image that reckon build --image made")
 	cmd.Flags().IntVar(&f.Shards, "shards", 0, "with --on: how many pods")
 	cmd.Flags().StringVar(&f.cpu, "cpu", "1", "with --on: request and limit of a pod for each run at a time")
-	cmd.Flags().StringVar(&f.Arch, "arch", "", "with --on: the image's architecture, which selects the nodes; "+anyArch+" for a multi-platform image (default: this machine's)")
+	cmd.Flags().StringVar(&f.Arch, "arch", "", "with --on: the image's architecture, which selects the nodes; "+
+		anyArch+" for a multi-platform image (default: this machine's)")
 }
 
 // anyArch is the value of --arch that selects nodes of every architecture.

@@ -38,13 +38,15 @@ func newJobFixture(t *testing.T) *jobFixture {
 	t.Setenv("RECKON", tier.ReckonPathForKind(t))
 	th, dir := &liveCluster{sandbox: newSandbox(t), admin: nodes.RESTConfig()}, t.TempDir()
 	th.client = th.clientAs("kubectl")
-	y := &jobFixture{shop: &shop{liveCluster: th, t: t, namespace: "ci", kubeconfig: filepath.Join(dir, "kubeconfig"), trust: filepath.Join(dir, "trust.yaml"), cache: dir}}
+	y := &jobFixture{shop: &shop{liveCluster: th, t: t, namespace: "ci", kubeconfig: filepath.Join(dir, "kubeconfig"),
+		trust: filepath.Join(dir, "trust.yaml"), cache: dir}}
 	built := th.start("build", "--for", "scaling", "--image", filepath.Join(dir, "image.tar"))
 	built.expectExit(0)
 	words := strings.Fields(built.stdout.String())
 	y.image, y.proxy = words[len(words)-1], newTCPProxy(t, strings.TrimPrefix(th.admin.Host, "https://"))
 	y.must(nodes.LoadImages(t.Context(), filepath.Join(dir, "image.tar")))
-	y.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: y.namespace, Labels: map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}}})
+	y.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: y.namespace,
+		Labels: map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}}})
 	y.create(&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "reckon", Namespace: y.namespace}})
 	y.login(y.proxy.url())
 	y.grant("run", "scaling", "-n", y.namespace)
@@ -70,7 +72,8 @@ func (y *jobFixture) campaign(cells, shards int, more ...string) *command {
 	}
 	file := filepath.Join(y.cache, "many.yaml")
 	writeFile(y.t, file, text)
-	return y.reckon(append([]string{file, "--on", "stage", "--image", y.image, "--shards", fmt.Sprint(shards), "--cpu", "900m"}, more...)...)
+	return y.reckon(append([]string{file, "--on", "stage", "--image", y.image, "--shards", fmt.Sprint(shards), "--cpu", "900m"},
+		more...)...)
 }
 
 func (y *jobFixture) pods() []corev1.Pod {
@@ -139,7 +142,8 @@ func (y *jobFixture) testLostLogs() {
 	})
 	for i, edit := range []string{`/"number":3,/,$d`, `1,/"number":3,/d`} {
 		pod := y.pods()[i]
-		y.must(exec.Command("docker", "exec", pod.Spec.NodeName, "sh", "-c", fmt.Sprintf("sed -i '%s' /var/log/pods/ci_%s_*/reckon/0.log", edit, pod.Name)).Run())
+		y.must(exec.Command("docker", "exec", pod.Spec.NodeName, "sh", "-c",
+			fmt.Sprintf("sed -i '%s' /var/log/pods/ci_%s_*/reckon/0.log", edit, pod.Name)).Run())
 	}
 	y.proxy.setDown(false)
 	c = y.reckon("--resume")

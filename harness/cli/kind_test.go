@@ -68,7 +68,8 @@ func TestUnavailableNodeImageIsUsageError(t *testing.T) {
 	clusters := t.TempDir()
 	for _, args := range [][]string{
 		{"cluster", "up", "--provider", "kind", "--node-image", "my/node:v9", "--clusters", clusters},
-		{"run", "single-replica-restart", "--provider", "kind", "--node-image", "my/node:v9", "--clusters", clusters, "--results", t.TempDir()},
+		{"run", "single-replica-restart", "--provider", "kind", "--node-image", "my/node:v9", "--clusters",
+			clusters, "--results", t.TempDir()},
 	} {
 		if args[0] == "run" {
 			args[1] = "scenario:" + args[1]
@@ -92,7 +93,8 @@ func TestInterruptedDoctorReportsNoResult(t *testing.T) {
 		}
 	}()
 	var out, stderr bytes.Buffer
-	code := cli.Main(ctx, []string{"doctor", "--clusters", t.TempDir()}, cli.IO{Out: &out, Err: &stderr, Getenv: func(string) string { return "" }, Clock: clock.RealClock{}})
+	code := cli.Main(ctx, []string{"doctor", "--clusters", t.TempDir()},
+		cli.IO{Out: &out, Err: &stderr, Getenv: func(string) string { return "" }, Clock: clock.RealClock{}})
 	if code != exit.Aborted || !strings.Contains(stderr.String(), "interrupted") || strings.Contains(out.String(), "kind:") {
 		t.Errorf("code %d, %s\n%s", code, stderr.String(), out.String())
 	}
@@ -105,14 +107,16 @@ func TestLeftoverKindClusterIsReportedWithoutEngine(t *testing.T) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(dir, "cluster.json"), []byte(`{"name":"crashed","phase":"creating","nodes":1}`), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "cluster.json"), []byte(`{"name":"crashed","phase":"creating","nodes":1}`),
+		0o600); err != nil {
 		t.Fatal(err)
 	}
 	code, stdout, _ := inProcess(t, "cluster", "list", "--clusters", clusters)
 	if code != exit.Pass || !strings.Contains(stdout, "crashed  kind      creating  0 of 1") {
 		t.Errorf("list: code %d, %s", code, stdout)
 	}
-	if code, _, stderr := inProcess(t, "clean", "--clusters", clusters); code != exit.Cleanup || !strings.Contains(stderr, "cannot be removed") {
+	if code, _, stderr := inProcess(t, "clean", "--clusters", clusters); code != exit.Cleanup ||
+		!strings.Contains(stderr, "cannot be removed") {
 		t.Errorf("clean: code %d, %s", code, stderr)
 	}
 }

@@ -43,7 +43,8 @@ func TestMain(m *testing.M) {
 // kubectl implements the kubectl commands that docs/your-cluster.md uses.
 func kubectl(ctx context.Context, args []string) error {
 	flags := pflag.NewFlagSet("kubectl", pflag.ContinueOnError)
-	contextName, namespace, file := flags.String("context", "", ""), flags.StringP("namespace", "n", "", ""), flags.StringP("filename", "f", "", "")
+	contextName, namespace, file := flags.String("context", "", ""), flags.StringP("namespace", "n", "", ""),
+		flags.StringP("filename", "f", "", "")
 	token, cluster, user := flags.String("token", "", ""), flags.String("cluster", "", ""), flags.String("user", "", "")
 	duration := flags.Duration("duration", 0, "")
 	if err := flags.Parse(args); err != nil {

@@ -150,7 +150,8 @@ func (th *liveCluster) newShop(t *testing.T, namespace, steps string) *shop {
 // newService creates the service and waits until its first version is promoted.
 func (th *liveCluster) newService(t *testing.T, namespace, steps string) *shop {
 	t.Helper()
-	s := &shop{liveCluster: th, t: t, namespace: namespace, kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"), trust: filepath.Join(t.TempDir(), "trust.yaml"), cache: t.TempDir()}
+	s := &shop{liveCluster: th, t: t, namespace: namespace, kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"),
+		trust: filepath.Join(t.TempDir(), "trust.yaml"), cache: t.TempDir()}
 	ctx := await.Context(t)
 	s.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
 	s.apply(strings.ReplaceAll(shopManifest, "STEPS", steps))
@@ -262,7 +263,8 @@ func (s *shop) testSandbox() *sandbox {
 // start runs a command as the ServiceAccount, with this shop's kubeconfig, trust file and cache.
 func (s *shop) start(args ...string) *command {
 	s.t.Helper()
-	return s.testSandbox().start(append(args, "--context", "stage", "--kubeconfig", s.kubeconfig, "--trust", s.trust, "--cache", s.cache)...)
+	return s.testSandbox().start(append(args, "--context", "stage", "--kubeconfig", s.kubeconfig, "--trust",
+		s.trust, "--cache", s.cache)...)
 }
 
 func (s *shop) rollout() *v1alpha1.Rollout {
@@ -321,7 +323,8 @@ func (s *shop) startPods(ctx context.Context) {
 			return
 		}
 		for _, pod := range pods.Items {
-			if slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == "shop/started" }) || pod.Status.Phase != corev1.PodRunning {
+			if slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == "shop/started" }) ||
+				pod.Status.Phase != corev1.PodRunning {
 				continue
 			}
 			before := pod.DeepCopy()

@@ -33,7 +33,8 @@ type liveDrillFlags struct {
 }
 
 func addAllowDriftFlag(cmd *cobra.Command, allow *bool) {
-	cmd.Flags().BoolVar(allow, "allow-drift", false, "with --context: change a Rollout that Argo CD or Flux manages; no sync may run during the drill")
+	cmd.Flags().BoolVar(allow, "allow-drift", false,
+		"with --context: change a Rollout that Argo CD or Flux manages; no sync may run during the drill")
 	addPreRunCheck(cmd, func(cmd *cobra.Command) error {
 		if *allow && !cmd.Flags().Changed("context") && cmd.Flag("output").Value.String() != roleOutput {
 			return errors.New("--allow-drift requires --context")
@@ -53,7 +54,8 @@ func (a *app) journalDir() (string, error) {
 func (a *app) newLiveDrill(ctx context.Context, arg string, o plan.Overrides) (*livedrill.Drill, error) {
 	namespace, name, ok := strings.Cut(o.Rollout, "/")
 	if !ok || namespace == "" || name == "" || strings.Contains(name, "/") {
-		return nil, exit.UsageError(fmt.Errorf("--rollout: with --context it names the Rollout there, expected NAMESPACE/NAME, not %q", o.Rollout))
+		return nil, exit.UsageError(fmt.Errorf("--rollout: with --context it names the Rollout there, expected NAMESPACE/NAME, not %q",
+			o.Rollout))
 	}
 	o.Rollout, o.Versions = "", nil // both are read from the cluster later
 	p, err := lookup.Plan(ctx, arg, o)
@@ -71,7 +73,8 @@ func (a *app) newLiveDrill(ctx context.Context, arg string, o plan.Overrides) (*
 	}
 	journals, err := a.journalDir()
 	return &livedrill.Drill{
-		Run: livewatch.Run{Site: livewatch.Site{Namespace: namespace}, Drill: p.Drill, Cell: fmt.Sprintf("%s[%s/%s]", cell.Scenario, namespace, name), Guards: cell.Guards, Gate: cell.Gate,
+		Run: livewatch.Run{Site: livewatch.Site{Namespace: namespace}, Drill: p.Drill,
+			Cell: fmt.Sprintf("%s[%s/%s]", cell.Scenario, namespace, name), Guards: cell.Guards, Gate: cell.Gate,
 			ProductionReplicas: params.ProductionReplicas, ReckonVersion: ownVersion()},
 		Name: name, Script: params.Script, JournalDir: journals,
 	}, err
@@ -98,7 +101,8 @@ func (a *app) planLiveDrill(ctx context.Context, arg string, f liveDrillFlags, o
 		return err
 	}
 	if output == roleOutput {
-		return a.printRBAC(f.rbac, slices.Concat(livedrill.RequiredPermissions(d.Namespace, d.Name, d.Script), d.OptionalPermissions(), d.ControllerPermissions(f.rbac.controllerNamespace)))
+		return a.printRBAC(f.rbac, slices.Concat(livedrill.RequiredPermissions(d.Namespace, d.Name, d.Script),
+			d.OptionalPermissions(), d.ControllerPermissions(f.rbac.controllerNamespace)))
 	}
 	if d.Site, d.Version, err = a.openNamespace(ctx, f.contextFlags, d.Namespace, trust.Watch, o.Versions); err != nil {
 		return err
@@ -129,7 +133,8 @@ func (a *app) planLiveDrill(ctx context.Context, arg string, f liveDrillFlags, o
 
 func (a *app) printLivePlan(p *livedrill.Plan, prerequisites []string) error {
 	page := a.page()
-	page.Text("", fmt.Sprintf("%s on %s of %s (%s), %d replicas, Argo Rollouts %s, version %s", p.Drill, p.Rollout, p.Context, p.Server, p.Replicas, p.Version, p.Template))
+	page.Text("", fmt.Sprintf("%s on %s of %s (%s), %d replicas, Argo Rollouts %s, version %s", p.Drill,
+		p.Rollout, p.Context, p.Server, p.Replicas, p.Version, p.Template))
 	page.Text("", "")
 	var rows [][]string
 	for i, s := range p.Moves {
@@ -204,7 +209,8 @@ func describeStateAfterCrash(r livedrill.SteadyState) string {
 // runLiveDrill runs a drill on an existing cluster, provided that its plan has the hash in --plan.
 func (a *app) runLiveDrill(ctx context.Context, arg string, live contextFlags, f *runFlags) error {
 	if f.planHash == "" {
-		return &exit.Error{Code: exit.Refused, Err: errors.New("--plan is missing: look at `reckon plan` with the same flags first, which prints the hash")}
+		return &exit.Error{Code: exit.Refused,
+			Err: errors.New("--plan is missing: look at `reckon plan` with the same flags first, which prints the hash")}
 	}
 	d, tier, err := a.loadLiveDrill(ctx, arg, f.Overrides, f.allowDrift)
 	if err != nil {
@@ -292,11 +298,13 @@ func (a *app) cleanLiveCluster(ctx context.Context, f contextFlags) error {
 		return nil
 	}
 	err = livedrill.Clean(ctx, left, func(j *livedrill.Journal) (*livedrill.Drill, error) {
-		access, err := a.trustConfig(f).Open(ctx, a.Clock.Now(), trust.Request{Context: f.context, Namespace: j.Namespace, Tier: trust.Template})
+		access, err := a.trustConfig(f).Open(ctx, a.Clock.Now(),
+			trust.Request{Context: f.context, Namespace: j.Namespace, Tier: trust.Template})
 		return &livedrill.Drill{
-			Run: livewatch.Run{Site: livewatch.Site{Access: access, Namespace: j.Namespace, Clock: a.Clock}, Version: j.Version, Logf: func(format string, args ...any) {
-				fmt.Fprintf(a.Out, format+"\n", args...)
-			}},
+			Run: livewatch.Run{Site: livewatch.Site{Access: access, Namespace: j.Namespace, Clock: a.Clock},
+				Version: j.Version, Logf: func(format string, args ...any) {
+					fmt.Fprintf(a.Out, format+"\n", args...)
+				}},
 			Name: j.Name, JournalDir: dir,
 		}, err
 	})

@@ -114,7 +114,8 @@ func testRefusals(t *testing.T, th *liveCluster) {
 	drill := append([]string{"plan"}, s.drillArgs("staged-rollback")...)
 	refused("may not get the namespace kube-system", "trust", "-n", "refused")
 	s.grantAndTrust("template", "watch", "-n", "refused")
-	refused("has no right to", append([]string{"run", "--plan", func() string { _, hash := s.planDrill("staged-rollback"); return hash }()}, s.drillArgs("staged-rollback")...)...)
+	refused("has no right to", append([]string{"run", "--plan", func() string { _, hash := s.planDrill("staged-rollback"); return hash }()},
+		s.drillArgs("staged-rollback")...)...)
 	refused("the namespace other is not among those", "watch", "-n", "other", "rollout/checkout")
 	refused("--plan is missing", append([]string{"run"}, s.drillArgs("staged-rollback")...)...)
 	_, old := s.planDrill("staged-rollback")
@@ -148,7 +149,8 @@ func testInterference(t *testing.T, th *liveCluster) {
 	if v := verdictOf(t, c); v.Runs[0].Outcome != "invalid" || v.Runs[0].Stopped || v.ExitCode != 4 {
 		t.Error(c.stdout.String())
 	}
-	if !strings.Contains(c.stderrText(), "Another client changed spec.replicas,") || !reflect.DeepEqual(s.rollout().Spec.Template, template) {
+	if !strings.Contains(c.stderrText(), "Another client changed spec.replicas,") ||
+		!reflect.DeepEqual(s.rollout().Spec.Template, template) {
 		t.Errorf("%s\n%s", c.stderrText(), s.spec())
 	}
 }
@@ -181,7 +183,8 @@ func testKilled(t *testing.T, th *liveCluster, after int) {
 	clean := s.start("clean")
 	clean.expectExit(0)
 	if after == 4 {
-		if !strings.Contains(clean.stdout.String(), "Another client changed spec.strategy.canary.steps,") || !strings.Contains(s.spec(), editedSteps) {
+		if !strings.Contains(clean.stdout.String(), "Another client changed spec.strategy.canary.steps,") ||
+			!strings.Contains(s.spec(), editedSteps) {
 			t.Errorf("%s\n%s", clean.stdout.String(), s.spec())
 		}
 		return
@@ -216,7 +219,8 @@ func inPlannedState(ro *v1alpha1.Rollout, want livedrill.SteadyState, found stri
 		weight = int(ro.Status.Canary.Weights.Canary.Weight)
 	}
 	rest := ro.Status.Phase == v1alpha1.RolloutPhaseHealthy || ro.Status.Phase == v1alpha1.RolloutPhasePaused
-	return rest && is(ro.Status.StableRS, want.Stable) && is(ro.Status.CurrentPodHash, want.Desired) && weight == want.Weight && ro.Status.Abort == want.Aborted
+	return rest && is(ro.Status.StableRS, want.Stable) && is(ro.Status.CurrentPodHash, want.Desired) &&
+		weight == want.Weight && ro.Status.Abort == want.Aborted
 }
 
 // testConnectionLost checks that a drill that loses its connection exits and reports what remains,
@@ -277,7 +281,8 @@ func TestWatchControllerUpgrade(t *testing.T) {
 	s := th.newShop(t, "fleet", timedPauseSteps)
 	s.apply(controllerManifest)
 	preferred := "antiAffinity: {preferredDuringSchedulingIgnoredDuringExecution: {weight: 1}}"
-	for name, strategy := range map[string]string{"cart": "", "search": "steps: [{setWeight: 50}]", "mail": "maxSurge: 1", "spread": preferred} {
+	for name, strategy := range map[string]string{"cart": "", "search": "steps: [{setWeight: 50}]",
+		"mail": "maxSurge: 1", "spread": preferred} {
 		s.apply(strings.NewReplacer("NAME", name, "STRATEGY", strategy).Replace(plainRollout))
 	}
 	healthy := func(name, image string) {
@@ -285,7 +290,8 @@ func TestWatchControllerUpgrade(t *testing.T) {
 		await.Until(t, name+" is healthy", func() bool {
 			ro := &v1alpha1.Rollout{}
 			err := s.client.Get(t.Context(), client.ObjectKey{Namespace: "fleet", Name: name}, ro)
-			return err == nil && ro.Status.Phase == v1alpha1.RolloutPhaseHealthy && ro.Status.Replicas == 2 && strings.HasSuffix(ro.Spec.Template.Spec.Containers[0].Image, image)
+			return err == nil && ro.Status.Phase == v1alpha1.RolloutPhaseHealthy && ro.Status.Replicas == 2 &&
+				strings.HasSuffix(ro.Spec.Template.Spec.Containers[0].Image, image)
 		})
 	}
 	for _, name := range []string{"cart", "search", "mail", "spread"} {

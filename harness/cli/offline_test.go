@@ -75,66 +75,118 @@ func TestUsageErrorsAreOneLine(t *testing.T) {
 		code int
 		want string
 	}{
-		"unknown command":            {[]string{"plam"}, 2, `reckon: unknown command "plam" for "reckon", did you mean "plan"?; there are `},
-		"unknown subcommand":         {[]string{"cluster", "upp"}, 2, `reckon: unknown command "upp" for "reckon cluster", did you mean "up"?; there are down, list, up`},
-		"unknown flag":               {[]string{"plan", "--sett", "a=b", "default"}, 2, `reckon: unknown flag: --sett, did you mean "set"? (usage: reckon plan DRILL|SCENARIO [flags])`},
-		"a parameter as a flag":      {[]string{"predict", "rollback-window", "--replicas", "5"}, 2, `reckon: unknown flag: --replicas; a parameter is set with --set replicas=VALUE (usage: `},
-		"a parameter misspelt":       {[]string{"predict", "rollback-window", "--replcas=5"}, 2, `reckon: unknown flag: --replcas, did you mean "replicas"? (usage: `},
-		"a parameter apart":          {[]string{"run", "rollback-window", "--set", "replicas=5", "ramp=1s"}, 2, `reckon: expected one drill or scenario, not "ramp=1s" too; a parameter is set with --set NAME=VALUE, each with a --set of its own (usage: `},
-		"argument missing":           {[]string{"plan"}, 2, "reckon: expected a drill or a scenario; `reckon drills` and `reckon scenarios` list what there is (usage: reckon plan DRILL|SCENARIO [flags])"},
-		"argument too much":          {[]string{"version", "x"}, 2, `reckon: unknown command "x" for "reckon version" (usage: reckon version [flags])`},
-		"nothing to judge":           {[]string{"judge"}, 2, `reckon: requires at least 1 arg(s), only received 0 (usage: reckon judge RUN-DIR... [flags])`},
-		"unknown drill":              {[]string{"plan", "defualt"}, 2, `reckon: no drill file, shipped drill or scenario "defualt", did you mean "default"?; ` + "`reckon drills` and `reckon scenarios` list what there is"},
-		"unknown scenario":           {[]string{"scenarios", "rollback-windw"}, 2, `reckon: unknown scenario "rollback-windw", did you mean "rollback-window"?; there are rollout, rollback-window, rollback-window-abort`},
-		"a file that is not":         {[]string{"run", "no/such.yaml"}, 2, `reckon: reading the drill: open no/such.yaml: no such file or directory`},
-		"a bad drill":                {[]string{"plan", "../../drills/testdata/invalid-unknown-parameter.yaml"}, 2, `reckon: ../../drills/testdata/invalid-unknown-parameter.yaml:8: spec.scenarios[0].params.replica: scenario rollback-window has no parameter "replica", did you mean "replicas"?; expected one of `},
-		"a bad parameter":            {[]string{"predict", "default", "--set", "replicas=many"}, 2, `reckon: --set replicas=many: replicas: expected a whole number, got "many"`},
-		"unknown parameter":          {[]string{"predict", "rolling-update", "--set", "replica=7"}, 2, `reckon: --set replica=7: no parameter "replica", did you mean "replicas"?; there are `},
-		"a bad version":              {[]string{"plan", "default", "--version", "argo-rollouts=1.8.2"}, 2, `reckon: --version argo-rollouts=1.8.2: "1.8.2" is no version, did you mean "v1.8.2"?`},
-		"kubernetes by two flags":    {[]string{"predict", "default", "--kubernetes", "v1.34.2", "--version", "kubernetes=v1.34.2"}, 2, `reckon: --kubernetes v1.34.2: kubernetes is given twice`},
-		"a Rollout, and no scenario": {[]string{"predict", "--rollout", "web.yaml"}, 2, "reckon: expected what happens to it: the scenario rollout takes any script"},
-		"an upgrade by --version":    {[]string{"predict", "upgrade-noop", "--version", "argo-rollouts=v1.9.2"}, 2, `reckon: --version argo-rollouts=v1.9.2: no component "argo-rollouts"; there are kubernetes, kube-controller-manager; the versions of an upgrade are set with --set from=OLD --set to=NEW`},
-		"an empty Rollout":           {[]string{"predict", "rollback-window", "--rollout="}, 2, `reckon: --rollout: the manifest is missing`},
-		"no version of kubernetes":   {[]string{"run", "default", "--kubernetes="}, 2, `reckon: --kubernetes: the version is missing`},
-		"a forbidden skew":           {[]string{"run", "default", "--version", "kube-controller-manager=v1.32.3"}, 2, `reckon: --version kube-controller-manager=v1.32.3: kube-controller-manager v1.32.3 cannot run against the kube-apiserver of kubernetes v1.34.3: the version skew policy of Kubernetes allows v1.34 and v1.33`},
-		"a bad provider":             {[]string{"plan", "default", "--provider", "minikube"}, 2, `reckon: --provider: unknown provider "minikube"`},
-		"no such provider":           {[]string{"cluster", "up", "--provider", "kimd"}, 2, `reckon: unknown provider "kimd", did you mean "kind"?; there are embedded, kind`},
-		"another provider's flag":    {[]string{"cluster", "up", "--workers", "2"}, 2, `reckon: --workers means nothing to the provider embedded`},
-		"nodes that are workers":     {[]string{"cluster", "up", "--provider", "kind", "--nodes", "2"}, 2, `reckon: --nodes means nothing to the provider kind`},
-		"too many workers":           {[]string{"cluster", "up", "--provider", "kind", "--workers", "99"}, 2, `reckon: --workers: 99 is no number of workers, expected 0 to 7: all nodes are containers of one machine, and each takes about 300 MB`},
-		"too many nodes":             {[]string{"cluster", "up", "--nodes", "99999"}, 2, `reckon: --nodes: 99999 is no number of simulated nodes, expected 1 to 10000`},
-		"no name of a cluster":       {[]string{"cluster", "up", "--name", "My_Cluster"}, 2, `reckon: --name: name "My_Cluster" is not 1 to 40 small letters, digits and inner dashes`},
-		"an option for an image":     {[]string{"cluster", "up", "--provider", "kind", "--node-image=--privileged"}, 2, `reckon: --node-image: "--privileged" is no image of nodes, expected auto, build or a reference such as kindest/node:v1.34.2`},
-		"sources for a node":         {[]string{"cluster", "up", "--provider", "kind", "--kubernetes", "../k@v1.37.2"}, 2, `reckon: --kubernetes ../k@v1.37.2: provider kind runs a release of Kubernetes`},
-		"no results":                 {[]string{"run", "default", "--results", ""}, 2, `reckon: --results: the directory is missing`},
-		"a scenario that is not":     {[]string{"run", "scenario:rollback-windw"}, 2, `reckon: unknown scenario "rollback-windw", did you mean "rollback-window"?; there are `},
-		"a drill for its scenario":   {[]string{"run", "single-replica-restart", "--provider", "kind"}, 2, `reckon: drills/single-replica-restart.yaml:`},
-		"unknown output":             {[]string{"plan", "default", "-o", "jsn"}, 2, `reckon: unknown output "jsn", did you mean "json"?, expected one of text, json`},
-		"unknown output of run":      {[]string{"run", "default", "-o", "yaml"}, 2, `reckon: unknown output "yaml", expected one of text, json, markdown`},
-		"unknown output of judge":    {[]string{"judge", "x", "-o", "html"}, 2, `reckon: unknown output "html", expected one of text, json, markdown, junit`},
-		"unknown format":             {[]string{"report", "x", "--format", "pdf"}, 2, `reckon: unknown output "pdf", expected one of text, json, markdown, html, junit`},
-		"no runs at a time":          {[]string{"run", "default", "--parallel", "0"}, 2, `reckon: --parallel: 0 is no number of runs at a time, expected 1 to 64`},
-		"a number that is none":      {[]string{"run", "default", "--repeat", "x"}, 2, `reckon: invalid argument "x" for "--repeat" flag: `},
-		"nothing to compare with":    {[]string{"compare", "x"}, 2, `reckon: accepts 2 arg(s), received 1 (usage: reckon compare A B [flags])`},
-		"no directory":               {[]string{"compare", "no/such", "no/such"}, 2, `reckon: no/such is neither a directory of recordings nor a campaign in results, which ` + "`reckon campaigns` lists"},
-		"no recordings":              {[]string{"compare", "testdata", "testdata"}, 2, `reckon: no recording in testdata`},
-		"no such choice":             {[]string{"compare", defaultBaselines + "@argo-rollout=v1.8.2", defaultBaselines}, 2, `reckon: ../../results/baselines@argo-rollout=v1.8.2: "argo-rollout=v1.8.2" is no choice, did you mean "argo-rollouts"?; expected KEY=VALUE`},
-		"no such version recorded":   {[]string{"compare", defaultBaselines + "@argo-rollouts=v1.6.0", defaultBaselines}, 2, `reckon: none of the `},
-		"no such repetition":         {[]string{"compare", defaultBaselines + "@repetition=first", defaultBaselines}, 2, `reckon: ../../results/baselines@repetition=first: repetition "first" is none, expected a number, odd or even`},
-		"a workload for a drill":     {[]string{"plan", "../../drills/testdata/invalid-deployment.yaml"}, 2, `reckon: ../../drills/testdata/invalid-deployment.yaml:2: kind: this is a Deployment of apps/v1, expected a drill (apiVersion: reckon/v1, kind: Drill)`},
-		"a parameter's version":      {[]string{"predict", "upgrade-noop", "--set", "to=1.9.2"}, 2, `reckon: --set to=1.9.2: to: "1.9.2" is no version, did you mean "v1.9.2"?`},
-		"no component to play":       {[]string{"cluster", "up", "--version", "argo-rollout=v1.9.2"}, 2, `reckon: --version argo-rollout=v1.9.2: no component "argo-rollout", did you mean "argo-rollouts"?; there are argo-rollouts, kubernetes`},
-		"a version to play, twice":   {[]string{"cluster", "up", "--version", "kubernetes=v1.34.2", "--kubernetes", "v1.34.2"}, 2, `reckon: --kubernetes v1.34.2: kubernetes is given twice`},
-		"a comma in a path":          {[]string{"run", "default", "--clusters", "/nowhere/a,b"}, 2, `reckon: /nowhere/a,b: kwok takes a path with a comma for two, --clusters DIR names one without`},
-		"an unknown output":          {[]string{"drills", "--format", "yaml"}, 2, `reckon: unknown output "yaml", expected one of text, json`},
-		"several versions":           {[]string{"compare", defaultBaselines + "@drill=rollback-versions", defaultBaselines + "@drill=rollback-versions,argo-rollouts=v1.8.2"}, 2, `reckon: ../../results/baselines@drill=rollback-versions has rollback-window[routing=services] with several versions, of which one must be chosen: `},
-		"a gate for nothing":         {[]string{"gate", "etcd", "v3.6.15", "v3.6.16"}, 2, `reckon: --drill is missing: no drill is the default for etcd`},
-		"a gate of no version":       {[]string{"gate", "argo-rollouts", "1.8.3", "v1.9.2"}, 2, `reckon: --version argo-rollouts=1.8.3: "1.8.3" is no version, did you mean "v1.8.3"?`},
-		"a gate of another part":     {[]string{"gate", "istiod", "v1.8.3", "v1.9.2", "--drill", "rollback-versions"}, 2, `reckon: --version istiod=v1.8.3: no component "istiod"`},
-		"no good version":            {[]string{"bisect", "rollback-window", "--bad", "v1.9.2"}, 2, `reckon: --good: the version is missing`},
-		"good after bad":             {[]string{"bisect", "rollback-window", "--good", "v1.9.2", "--bad", "v1.8.3"}, 2, `reckon: --good v1.9.2 is not before --bad v1.8.3`},
-		"a drill of several":         {[]string{"bisect", "rollback-requests", "--good", "v1.8.2", "--bad", "v1.9.2"}, 2, `reckon: --component is missing: the drill has argo-rollouts, istiod, kubernetes`},
-		"another plan's hash":        {[]string{"run", "default", "--plan", "abc"}, 6, `reckon: the plan has the hash `},
+		"unknown command": {[]string{"plam"}, 2, `reckon: unknown command "plam" for "reckon", did you mean "plan"?; there are `},
+		"unknown subcommand": {[]string{"cluster", "upp"}, 2,
+			`reckon: unknown command "upp" for "reckon cluster", did you mean "up"?; there are down, list, up`},
+		"unknown flag": {[]string{"plan", "--sett", "a=b", "default"}, 2,
+			`reckon: unknown flag: --sett, did you mean "set"? (usage: reckon plan DRILL|SCENARIO [flags])`},
+		"a parameter as a flag": {[]string{"predict", "rollback-window", "--replicas", "5"}, 2,
+			`reckon: unknown flag: --replicas; a parameter is set with --set replicas=VALUE (usage: `},
+		"a parameter misspelt": {[]string{"predict", "rollback-window", "--replcas=5"}, 2,
+			`reckon: unknown flag: --replcas, did you mean "replicas"? (usage: `},
+		"a parameter apart": {[]string{"run", "rollback-window", "--set", "replicas=5", "ramp=1s"},
+			2, `reckon: expected one drill or scenario, not "ramp=1s" too; a parameter is set with --set NAME=VALUE, each with a --set of its own (usage: `},
+		"argument missing": {[]string{"plan"}, 2,
+			"reckon: expected a drill or a scenario; `reckon drills` and `reckon scenarios` list what there is (usage: reckon plan DRILL|SCENARIO [flags])"},
+		"argument too much": {[]string{"version", "x"}, 2,
+			`reckon: unknown command "x" for "reckon version" (usage: reckon version [flags])`},
+		"nothing to judge": {[]string{"judge"}, 2,
+			`reckon: requires at least 1 arg(s), only received 0 (usage: reckon judge RUN-DIR... [flags])`},
+		"unknown drill": {[]string{"plan", "defualt"}, 2,
+			`reckon: no drill file, shipped drill or scenario "defualt", did you mean "default"?; ` +
+				"`reckon drills` and `reckon scenarios` list what there is"},
+		"unknown scenario": {[]string{"scenarios", "rollback-windw"}, 2,
+			`reckon: unknown scenario "rollback-windw", did you mean "rollback-window"?; there are rollout, rollback-window, rollback-window-abort`},
+		"a file that is not": {[]string{"run", "no/such.yaml"}, 2,
+			`reckon: reading the drill: open no/such.yaml: no such file or directory`},
+		"a bad drill": {[]string{"plan", "../../drills/testdata/invalid-unknown-parameter.yaml"},
+			2, `reckon: ../../drills/testdata/invalid-unknown-parameter.yaml:8: spec.scenarios[0].params.replica: scenario rollback-window has no parameter "replica", did you mean "replicas"?; expected one of `},
+		"a bad parameter": {[]string{"predict", "default", "--set", "replicas=many"}, 2,
+			`reckon: --set replicas=many: replicas: expected a whole number, got "many"`},
+		"unknown parameter": {[]string{"predict", "rolling-update", "--set", "replica=7"}, 2,
+			`reckon: --set replica=7: no parameter "replica", did you mean "replicas"?; there are `},
+		"a bad version": {[]string{"plan", "default", "--version", "argo-rollouts=1.8.2"}, 2,
+			`reckon: --version argo-rollouts=1.8.2: "1.8.2" is no version, did you mean "v1.8.2"?`},
+		"kubernetes by two flags": {[]string{"predict", "default", "--kubernetes", "v1.34.2", "--version", "kubernetes=v1.34.2"},
+			2, `reckon: --kubernetes v1.34.2: kubernetes is given twice`},
+		"a Rollout, and no scenario": {[]string{"predict", "--rollout", "web.yaml"}, 2,
+			"reckon: expected what happens to it: the scenario rollout takes any script"},
+		"an upgrade by --version": {[]string{"predict", "upgrade-noop", "--version", "argo-rollouts=v1.9.2"},
+			2, `reckon: --version argo-rollouts=v1.9.2: no component "argo-rollouts"; there are kubernetes, kube-controller-manager; the versions of an upgrade are set with --set from=OLD --set to=NEW`},
+		"an empty Rollout":         {[]string{"predict", "rollback-window", "--rollout="}, 2, `reckon: --rollout: the manifest is missing`},
+		"no version of kubernetes": {[]string{"run", "default", "--kubernetes="}, 2, `reckon: --kubernetes: the version is missing`},
+		"a forbidden skew": {[]string{"run", "default", "--version", "kube-controller-manager=v1.32.3"},
+			2, `reckon: --version kube-controller-manager=v1.32.3: kube-controller-manager v1.32.3 cannot run against the kube-apiserver of kubernetes v1.34.3: the version skew policy of Kubernetes allows v1.34 and v1.33`},
+		"a bad provider": {[]string{"plan", "default", "--provider", "minikube"}, 2, `reckon: --provider: unknown provider "minikube"`},
+		"no such provider": {[]string{"cluster", "up", "--provider", "kimd"}, 2,
+			`reckon: unknown provider "kimd", did you mean "kind"?; there are embedded, kind`},
+		"another provider's flag": {[]string{"cluster", "up", "--workers", "2"}, 2,
+			`reckon: --workers means nothing to the provider embedded`},
+		"nodes that are workers": {[]string{"cluster", "up", "--provider", "kind", "--nodes", "2"}, 2,
+			`reckon: --nodes means nothing to the provider kind`},
+		"too many workers": {[]string{"cluster", "up", "--provider", "kind", "--workers", "99"}, 2,
+			`reckon: --workers: 99 is no number of workers, expected 0 to 7: all nodes are containers of one machine, and each takes about 300 MB`},
+		"too many nodes": {[]string{"cluster", "up", "--nodes", "99999"}, 2,
+			`reckon: --nodes: 99999 is no number of simulated nodes, expected 1 to 10000`},
+		"no name of a cluster": {[]string{"cluster", "up", "--name", "My_Cluster"}, 2,
+			`reckon: --name: name "My_Cluster" is not 1 to 40 small letters, digits and inner dashes`},
+		"an option for an image": {[]string{"cluster", "up", "--provider", "kind", "--node-image=--privileged"},
+			2, `reckon: --node-image: "--privileged" is no image of nodes, expected auto, build or a reference such as kindest/node:v1.34.2`},
+		"sources for a node": {[]string{"cluster", "up", "--provider", "kind", "--kubernetes", "../k@v1.37.2"},
+			2, `reckon: --kubernetes ../k@v1.37.2: provider kind runs a release of Kubernetes`},
+		"no results": {[]string{"run", "default", "--results", ""}, 2, `reckon: --results: the directory is missing`},
+		"a scenario that is not": {[]string{"run", "scenario:rollback-windw"}, 2,
+			`reckon: unknown scenario "rollback-windw", did you mean "rollback-window"?; there are `},
+		"a drill for its scenario": {[]string{"run", "single-replica-restart", "--provider", "kind"}, 2,
+			`reckon: drills/single-replica-restart.yaml:`},
+		"unknown output": {[]string{"plan", "default", "-o", "jsn"}, 2,
+			`reckon: unknown output "jsn", did you mean "json"?, expected one of text, json`},
+		"unknown output of run": {[]string{"run", "default", "-o", "yaml"}, 2,
+			`reckon: unknown output "yaml", expected one of text, json, markdown`},
+		"unknown output of judge": {[]string{"judge", "x", "-o", "html"}, 2,
+			`reckon: unknown output "html", expected one of text, json, markdown, junit`},
+		"unknown format": {[]string{"report", "x", "--format", "pdf"}, 2,
+			`reckon: unknown output "pdf", expected one of text, json, markdown, html, junit`},
+		"no runs at a time": {[]string{"run", "default", "--parallel", "0"}, 2,
+			`reckon: --parallel: 0 is no number of runs at a time, expected 1 to 64`},
+		"a number that is none": {[]string{"run", "default", "--repeat", "x"}, 2, `reckon: invalid argument "x" for "--repeat" flag: `},
+		"nothing to compare with": {[]string{"compare", "x"}, 2,
+			`reckon: accepts 2 arg(s), received 1 (usage: reckon compare A B [flags])`},
+		"no directory": {[]string{"compare", "no/such", "no/such"}, 2,
+			`reckon: no/such is neither a directory of recordings nor a campaign in results, which ` + "`reckon campaigns` lists"},
+		"no recordings": {[]string{"compare", "testdata", "testdata"}, 2, `reckon: no recording in testdata`},
+		"no such choice": {[]string{"compare", defaultBaselines + "@argo-rollout=v1.8.2", defaultBaselines},
+			2, `reckon: ../../results/baselines@argo-rollout=v1.8.2: "argo-rollout=v1.8.2" is no choice, did you mean "argo-rollouts"?; expected KEY=VALUE`},
+		"no such version recorded": {[]string{"compare", defaultBaselines + "@argo-rollouts=v1.6.0", defaultBaselines},
+			2, `reckon: none of the `},
+		"no such repetition": {[]string{"compare", defaultBaselines + "@repetition=first", defaultBaselines},
+			2, `reckon: ../../results/baselines@repetition=first: repetition "first" is none, expected a number, odd or even`},
+		"a workload for a drill": {[]string{"plan", "../../drills/testdata/invalid-deployment.yaml"}, 2,
+			`reckon: ../../drills/testdata/invalid-deployment.yaml:2: kind: this is a Deployment of apps/v1, expected a drill (apiVersion: reckon/v1, kind: Drill)`},
+		"a parameter's version": {[]string{"predict", "upgrade-noop", "--set", "to=1.9.2"}, 2,
+			`reckon: --set to=1.9.2: to: "1.9.2" is no version, did you mean "v1.9.2"?`},
+		"no component to play": {[]string{"cluster", "up", "--version", "argo-rollout=v1.9.2"}, 2,
+			`reckon: --version argo-rollout=v1.9.2: no component "argo-rollout", did you mean "argo-rollouts"?; there are argo-rollouts, kubernetes`},
+		"a version to play, twice": {[]string{"cluster", "up", "--version", "kubernetes=v1.34.2", "--kubernetes", "v1.34.2"},
+			2, `reckon: --kubernetes v1.34.2: kubernetes is given twice`},
+		"a comma in a path": {[]string{"run", "default", "--clusters", "/nowhere/a,b"}, 2,
+			`reckon: /nowhere/a,b: kwok takes a path with a comma for two, --clusters DIR names one without`},
+		"an unknown output": {[]string{"drills", "--format", "yaml"}, 2, `reckon: unknown output "yaml", expected one of text, json`},
+		"several versions": {[]string{"compare", defaultBaselines + "@drill=rollback-versions",
+			defaultBaselines + "@drill=rollback-versions,argo-rollouts=v1.8.2"}, 2,
+			`reckon: ../../results/baselines@drill=rollback-versions has rollback-window[routing=services] with several versions, of which one must be chosen: `},
+		"a gate for nothing": {[]string{"gate", "etcd", "v3.6.15", "v3.6.16"}, 2,
+			`reckon: --drill is missing: no drill is the default for etcd`},
+		"a gate of no version": {[]string{"gate", "argo-rollouts", "1.8.3", "v1.9.2"}, 2,
+			`reckon: --version argo-rollouts=1.8.3: "1.8.3" is no version, did you mean "v1.8.3"?`},
+		"a gate of another part": {[]string{"gate", "istiod", "v1.8.3", "v1.9.2", "--drill", "rollback-versions"},
+			2, `reckon: --version istiod=v1.8.3: no component "istiod"`},
+		"no good version": {[]string{"bisect", "rollback-window", "--bad", "v1.9.2"}, 2, `reckon: --good: the version is missing`},
+		"good after bad": {[]string{"bisect", "rollback-window", "--good", "v1.9.2", "--bad", "v1.8.3"},
+			2, `reckon: --good v1.9.2 is not before --bad v1.8.3`},
+		"a drill of several": {[]string{"bisect", "rollback-requests", "--good", "v1.8.2", "--bad", "v1.9.2"},
+			2, `reckon: --component is missing: the drill has argo-rollouts, istiod, kubernetes`},
+		"another plan's hash": {[]string{"run", "default", "--plan", "abc"}, 6, `reckon: the plan has the hash `},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -159,7 +211,8 @@ func TestLegacyEmptyFlagsAreAccepted(t *testing.T) {
 	} {
 		wantCode, wantOut, wantErr := inProcess(t, strings.Fields(c.args)...)
 		wantErr = "reckon: " + c.flag + " is empty, and counts as not given\n" + wantErr
-		if code, stdout, stderr := inProcess(t, append(strings.Fields(c.args), c.flag, "")...); code != wantCode || stdout != wantOut || stderr != wantErr {
+		if code, stdout, stderr := inProcess(t, append(strings.Fields(c.args), c.flag, "")...); code != wantCode ||
+			stdout != wantOut || stderr != wantErr {
 			t.Errorf("%s %s: code %d, want %d\n%s%s", c.args, c.flag, code, wantCode, stdout, stderr)
 		}
 	}
@@ -176,7 +229,8 @@ func TestADrillThatCannotRunNamesTheScenarioThatCan(t *testing.T) {
 	if code != exit.Pass || !strings.Contains(stdout, "drill single-replica-restart: 1 cell") {
 		t.Errorf("code %d, %s%s", code, stdout, stderr)
 	}
-	code, _, stderr = inProcess(t, "plan", "single-replica-restart", "--provider", "kind", "--set", "flap=true", "--set", "minReadySeconds=4")
+	code, _, stderr = inProcess(t, "plan", "single-replica-restart", "--provider", "kind", "--set", "flap=true",
+		"--set", "minReadySeconds=4")
 	if code != exit.Usage || strings.Contains(stderr, "scenario:") {
 		t.Errorf("what the scenario cannot do either: code %d, %s", code, stderr)
 	}
@@ -185,7 +239,8 @@ func TestADrillThatCannotRunNamesTheScenarioThatCan(t *testing.T) {
 func TestGroupsPrintTheirHelp(t *testing.T) {
 	t.Parallel()
 	for _, args := range [][]string{nil, {"cluster"}} {
-		if code, stdout, stderr := inProcess(t, args...); code != exit.Pass || !strings.Contains(stdout, "Available Commands") || stderr != "" {
+		if code, stdout, stderr := inProcess(t, args...); code != exit.Pass || !strings.Contains(stdout, "Available Commands") ||
+			stderr != "" {
 			t.Errorf("%q: code %d, %s%s", args, code, stdout, stderr)
 		}
 	}
@@ -244,7 +299,8 @@ func runDir(t *testing.T, facts ...recording.Record) string {
 	t.Helper()
 	var file bytes.Buffer
 	w, err := recording.NewWriter(&file, recording.Header{
-		RunID: "20261129T212545Z-default-1", Drill: "default", Cell: "rollback-window", Repetition: 1, Scenario: "rollback-window", Params: json.RawMessage(`{"replicas":4}`),
+		RunID: "20261129T212545Z-default-1", Drill: "default", Cell: "rollback-window", Repetition: 1,
+		Scenario: "rollback-window", Params: json.RawMessage(`{"replicas":4}`),
 		Components: []recording.Component{{Name: "argo-rollouts", Version: "v1.8.2"}}, Cluster: recording.Cluster{Provider: "embedded"},
 		Gate: map[string]string{"claims": "fail", "guards": "report"},
 	})
@@ -291,7 +347,8 @@ func TestJudgeRefusesCorruptRecordings(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			code, stdout, stderr := inProcess(t, "judge", c.dir)
-			if code != exit.Invalid || stdout != "" || !strings.HasPrefix(stderr, "reckon: refused: ") || !strings.Contains(stderr, c.want) || strings.Count(stderr, "\n") != 1 {
+			if code != exit.Invalid || stdout != "" || !strings.HasPrefix(stderr, "reckon: refused: ") ||
+				!strings.Contains(stderr, c.want) || strings.Count(stderr, "\n") != 1 {
 				t.Errorf("code %d\nstdout %s\nstderr %s", code, stdout, stderr)
 			}
 			code, stdout, stderr = inProcess(t, "report", c.dir)
@@ -353,7 +410,8 @@ func TestJudgeWarnsOfChangedVerdict(t *testing.T) {
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		if _, _, stderr := inProcess(t, "judge", dir); strings.Contains(stderr, "the verdict differs from the one in verdict.json") != printed {
+		if _, _, stderr := inProcess(t, "judge", dir); strings.Contains(stderr,
+			"the verdict differs from the one in verdict.json") != printed {
 			t.Errorf("stderr %q", stderr)
 		}
 		if left, err := os.ReadFile(path); err != nil || string(left) != text {

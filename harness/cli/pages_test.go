@@ -41,7 +41,8 @@ const generatedNotice = "Made of the code by `make pages`; a test fails where it
 
 func commandsPage(_ *testing.T, w io.Writer) {
 	top := newRoot(&app{IO: IO{Out: io.Discard, Err: io.Discard, Getenv: func(string) string { return "" }, Clock: clock.RealClock{}}})
-	fmt.Fprintf(w, "# Commands\n\nWhat `reckon COMMAND --help` says. What exit codes mean in full: [exit-codes.md](exit-codes.md).\n%s\n\n", generatedNotice)
+	fmt.Fprintf(w, "# Commands\n\nWhat `reckon COMMAND --help` says. What exit codes mean in full: [exit-codes.md](exit-codes.md).\n%s\n\n",
+		generatedNotice)
 	fmt.Fprint(w, "| command | does |\n|---|---|\n")
 	var all []*cobra.Command
 	var collect func(*cobra.Command)
@@ -66,7 +67,8 @@ func commandsPage(_ *testing.T, w io.Writer) {
 	for _, c := range all {
 		c.InitDefaultHelpFlag()
 		_ = c.Flags().MarkHidden("help")
-		fmt.Fprintf(w, "\n## %s\n\n```text\n%s\n\nUsage:\n  %s\n", strings.TrimPrefix(c.CommandPath(), "reckon "), strings.TrimSpace(orShort(c)), c.UseLine())
+		fmt.Fprintf(w, "\n## %s\n\n```text\n%s\n\nUsage:\n  %s\n", strings.TrimPrefix(c.CommandPath(), "reckon "),
+			strings.TrimSpace(orShort(c)), c.UseLine())
 		if c.HasExample() {
 			fmt.Fprintf(w, "\nExamples:\n%s\n", c.Example)
 		}
@@ -87,7 +89,8 @@ func orShort(c *cobra.Command) string {
 func scenariosPage(t *testing.T, w io.Writer) {
 	fmt.Fprintf(w, `# Scenarios
 
-What can be asked of a controller. Each is answered by `+"`reckon predict NAME`"+` without a cluster and by `+"`reckon run NAME`"+` with a real
+What can be asked of a controller. Each is answered by `+"`reckon predict NAME`"+` without a cluster and by `+
+		"`reckon run NAME`"+` with a real
 controller; the page behind a name says what happens, what is predicted and from which lines of source, and what real controllers did.
 %s
 
@@ -115,12 +118,14 @@ controller; the page behind a name says what happens, what is predicted and from
 	fmt.Fprint(w, `
 ## Parameters and guards
 
-Set with `+"`--set NAME=VALUE`"+`, or below `+"`params`, `matrix` and `guards`"+` of a [drill file](drills.md). Durations are text with a unit.
+Set with `+"`--set NAME=VALUE`"+`, or below `+"`params`, `matrix` and `guards`"+
+		` of a [drill file](drills.md). Durations are text with a unit.
 `)
 	for _, s := range scenarios.All() {
 		fmt.Fprintf(w, "\n### %s\n\n| parameter | type | default | bounds | meaning |\n|---|---|---|---|---|\n", s.Name())
 		for _, p := range scenario.DescribeParams(s.Defaults()) {
-			fmt.Fprintf(w, "| `%s` | %s | `%s` | %s | %s |\n", p.Name, p.Type, escapeCell(p.Default), escapeCell(p.Bounds), escapeCell(p.Doc))
+			fmt.Fprintf(w, "| `%s` | %s | `%s` | %s | %s |\n", p.Name, p.Type, escapeCell(p.Default),
+				escapeCell(p.Bounds), escapeCell(p.Doc))
 		}
 		if g, ok := s.(scenario.GuardProvider); ok && len(g.Guards()) > 0 {
 			fmt.Fprint(w, "\n| guard | meaning |\n|---|---|\n")
@@ -132,7 +137,8 @@ Set with `+"`--set NAME=VALUE`"+`, or below `+"`params`, `matrix` and `guards`"+
 }
 
 func drillsPage(t *testing.T, w io.Writer) {
-	fmt.Fprintf(w, "# Shipped drills\n\n`reckon run NAME` runs one, `reckon plan NAME` says what that would be. Each is a [drill file](drills.md) to copy from.\n%s\n\n", generatedNotice)
+	fmt.Fprintf(w, "# Shipped drills\n\n`reckon run NAME` runs one, `reckon plan NAME` says what that would be. Each is a [drill file](drills.md) to copy from.\n%s\n\n",
+		generatedNotice)
 	fmt.Fprint(w, "| drill | plays | runs | on |\n|---|---|---:|---|\n")
 	for _, name := range drills.Shipped() {
 		d, err := drills.LoadShipped(name)
@@ -147,7 +153,8 @@ func drillsPage(t *testing.T, w io.Writer) {
 		for _, c := range p.Cells {
 			runs += c.Repeat
 		}
-		fmt.Fprintf(w, "| [`%s`](../drills/%s.yaml) | %s | %d | %s |\n", name, name, escapeCell(d.Metadata.Summary), runs, p.Cells[0].Provider)
+		fmt.Fprintf(w, "| [`%s`](../drills/%s.yaml) | %s | %d | %s |\n", name, name, escapeCell(d.Metadata.Summary),
+			runs, p.Cells[0].Provider)
 	}
 }
 

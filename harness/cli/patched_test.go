@@ -43,7 +43,8 @@ func TestPatchedControllerBreaksClaims(t *testing.T) {
 		if c.ID != "weights" {
 			continue
 		}
-		if c.Status != judge.Broken || !strings.HasPrefix(c.Observed, "0 → 50") || len(c.Objects) == 0 || !strings.Contains(c.Objects[0], "virtualservices.networking.istio.io/drill@") {
+		if c.Status != judge.Broken || !strings.HasPrefix(c.Observed, "0 → 50") || len(c.Objects) == 0 ||
+			!strings.Contains(c.Objects[0], "virtualservices.networking.istio.io/drill@") {
 			t.Fatalf("claim weights: %+v", c)
 		}
 		for _, want := range []string{"weights", c.Observed, c.Objects[0], "BROKEN"} {

@@ -29,7 +29,8 @@ func newPlan(a *app) *cobra.Command {
 With --context it is about a Rollout on a cluster of yours, which --rollout names: every
 write, what the model predicts there, and what is left if Reckon dies in between. Nothing
 is written, and read access is enough. -o role prints the RBAC objects for the run.`,
-		Example: examples("reckon plan default", "reckon plan my-drill.yaml -o json", "reckon plan default --shards 4 -o github", "sed s/v1.8.2/v1.9.2/ my-drill.yaml | reckon plan -",
+		Example: examples("reckon plan default", "reckon plan my-drill.yaml -o json", "reckon plan default --shards 4 -o github",
+			"sed s/v1.8.2/v1.9.2/ my-drill.yaml | reckon plan -",
 			"reckon plan staged-rollback --context stage --rollout shop/checkout"),
 		Args:              requireDrillArg,
 		ValidArgsFunction: completeDrills,
@@ -82,7 +83,8 @@ func (a *app) printPlan(p *plan.Plan) error {
 		cells = "1 cell"
 	}
 	page := a.page()
-	page.Text("", fmt.Sprintf("drill %s: %s, about %s with %d at a time, hash %s", p.Drill, cells, p.ExpectedDuration().Round(time.Second), p.Parallel, p.Hash()))
+	page.Text("", fmt.Sprintf("drill %s: %s, about %s with %d at a time, hash %s", p.Drill, cells,
+		p.ExpectedDuration().Round(time.Second), p.Parallel, p.Hash()))
 	page.Text("", "")
 	var rows [][]string
 	for _, c := range p.Cells {

@@ -51,7 +51,8 @@ func TestCommandsOnMacOS(t *testing.T) {
 			if !refused {
 				return
 			}
-			if exitErr, ok := errors.AsType[*exit.Error](err); !ok || exitErr.Code != exit.Usage || !strings.HasSuffix(err.Error(), "\n"+docker+line) {
+			if exitErr, ok := errors.AsType[*exit.Error](err); !ok || exitErr.Code != exit.Usage ||
+				!strings.HasSuffix(err.Error(), "\n"+docker+line) {
 				t.Errorf("want exit code 2 and the docker command: %v", err)
 			}
 			if left, err := os.ReadDir(cache); err != nil || len(left) > 0 {

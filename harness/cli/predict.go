@@ -86,7 +86,8 @@ func (a *app) predict(p *plan.Plan, output string, basis bool) error {
 		if err != nil {
 			return exit.UsageError(err)
 		}
-		in := scenario.Input{Params: params, Versions: plan.ModelVersions(c.Versions), Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: c.Guards}
+		in := scenario.Input{Params: params, Versions: plan.ModelVersions(c.Versions),
+			Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: c.Guards}
 		prediction, err := scenario.Predict(s, in)
 		if err != nil {
 			return exit.UsageError(err)

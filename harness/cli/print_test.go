@@ -62,8 +62,10 @@ func TestLargeCampaignOmitsPathsOfPassingRuns(t *testing.T) {
 
 func TestRunsWithoutVerdictAreReported(t *testing.T) {
 	t.Parallel()
-	results := []suite.Result{{Err: errors.New("no cluster")}, {Outcome: &engine.RunResult{Dir: engine.RunDir(t.TempDir()), Run: report.RunData{Verdict: judge.Verdict{Outcome: judge.Pass}}}}}
-	for output, want := range map[string]string{"text": "\nNOT DONE  1 of 2 runs without a verdict; 1 run as predicted\n", "markdown": "> **NOT DONE**: 1 of 2 runs have no verdict\n"} {
+	results := []suite.Result{{Err: errors.New("no cluster")},
+		{Outcome: &engine.RunResult{Dir: engine.RunDir(t.TempDir()), Run: report.RunData{Verdict: judge.Verdict{Outcome: judge.Pass}}}}}
+	for output, want := range map[string]string{"text": "\nNOT DONE  1 of 2 runs without a verdict; 1 run as predicted\n",
+		"markdown": "> **NOT DONE**: 1 of 2 runs have no verdict\n"} {
 		var out strings.Builder
 		a := &app{IO: IO{Out: &out, Err: io.Discard}}
 		err := a.printResults(results, output, "")
@@ -92,7 +94,8 @@ func TestRunsThatWereNotBegunAreCounted(t *testing.T) {
 
 func TestEachCachedVersionIsListedOnce(t *testing.T) {
 	t.Parallel()
-	got := cachedVersions([]toolchain.Artifact{{Version: "v1", Size: 3 << 20}, {Version: "v2", Size: 1 << 20}, {Version: "v1", Size: 2 << 20}})
+	got := cachedVersions([]toolchain.Artifact{{Version: "v1", Size: 3 << 20}, {Version: "v2", Size: 1 << 20},
+		{Version: "v1", Size: 2 << 20}})
 	if want := []string{"v1 (5 MB)", "v2 (1 MB)"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

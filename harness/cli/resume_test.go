@@ -68,7 +68,8 @@ func campaignFromBaselines(t *testing.T, m campaign.Manifest) string {
 func TestResumeCompletedCampaign(t *testing.T) {
 	t.Parallel()
 	results := completedCampaign(t, nil)
-	for _, name := range []string{"--resume", "--resume=latest", "--resume=20261130T120000Z-rollback-versions", "--resume rollback-versions"} {
+	for _, name := range []string{"--resume", "--resume=latest", "--resume=20261130T120000Z-rollback-versions",
+		"--resume rollback-versions"} {
 		args := append([]string{"run", "-o", "json", "--results", results}, strings.Fields(name)...)
 		code, stdout, stderr := inProcess(t, args...)
 		var out struct {
@@ -78,7 +79,8 @@ func TestResumeCompletedCampaign(t *testing.T) {
 		if err := json.Unmarshal([]byte(stdout), &out); err != nil {
 			t.Fatalf("%v in %s%s", err, stdout, stderr)
 		}
-		if code != exit.Pass || out.Outcome != "pass" || len(out.Runs) != 10 || out.Runs[0].Cell != "rollback-window[argo-rollouts=v1.7.2,routing=services]" {
+		if code != exit.Pass || out.Outcome != "pass" || len(out.Runs) != 10 ||
+			out.Runs[0].Cell != "rollback-window[argo-rollouts=v1.7.2,routing=services]" {
 			t.Errorf("%s: code %d, %s, %d runs\n%s", name, code, out.Outcome, len(out.Runs), stderr)
 		}
 		for _, want := range []string{"10 of 10 runs are done", "reckon another began it"} {
@@ -105,16 +107,19 @@ func TestResumeErrorsAreOneLine(t *testing.T) {
 		code    int
 		want    string
 	}{
-		"no campaign at all":         {t.TempDir(), "--resume", 2, "no campaign has begun in "},
-		"no campaign of the name":    {whole, "--resume rollback-version", 2, `no campaign "rollback-version" in `},
-		"two campaigns":              {whole, "--resume=a b", 2, "--resume: a and b are two campaigns"},
-		"an empty name":              {whole, "--resume=", 2, "--resume: the campaign is missing"},
-		"another parameter":          {whole, "--resume --set replicas=3", 2, "--resume and --set: what is run stands in the campaign"},
-		"another filter":             {whole, "--resume --label-filter x", 2, "--resume and --label-filter: what is run stands in the campaign"},
-		"a campaign under way":       {held, "--resume", 6, "the campaign 20261130T120000Z-rollback-versions is being run by process "},
-		"a drill that is gone":       {completedCampaign(t, func(m *campaign.Manifest) { m.Drill = gone }), "--resume", 6, "the campaign 20261130T120000Z-rollback-versions cannot go on, begin another: reading the drill: open " + gone},
-		"a drill that has changed":   {completedCampaign(t, func(m *campaign.Manifest) { m.Overrides.Repeat = 2 }), "--resume", 6, "the campaign 20261130T120000Z-rollback-versions cannot go on, begin another: cell rollback-window[argo-rollouts=v1.7.2,routing=services]: repetitions was 1 and is 2 (and 9 more)"},
-		"a verdict that has changed": {withChangedVerdict(t, completedCampaign(t, nil)), "--resume", 6, "the campaign 20261130T120000Z-rollback-versions cannot go on, begin another: today's models give another verdict on "},
+		"no campaign at all":      {t.TempDir(), "--resume", 2, "no campaign has begun in "},
+		"no campaign of the name": {whole, "--resume rollback-version", 2, `no campaign "rollback-version" in `},
+		"two campaigns":           {whole, "--resume=a b", 2, "--resume: a and b are two campaigns"},
+		"an empty name":           {whole, "--resume=", 2, "--resume: the campaign is missing"},
+		"another parameter":       {whole, "--resume --set replicas=3", 2, "--resume and --set: what is run stands in the campaign"},
+		"another filter":          {whole, "--resume --label-filter x", 2, "--resume and --label-filter: what is run stands in the campaign"},
+		"a campaign under way":    {held, "--resume", 6, "the campaign 20261130T120000Z-rollback-versions is being run by process "},
+		"a drill that is gone": {completedCampaign(t, func(m *campaign.Manifest) { m.Drill = gone }), "--resume",
+			6, "the campaign 20261130T120000Z-rollback-versions cannot go on, begin another: reading the drill: open " + gone},
+		"a drill that has changed": {completedCampaign(t, func(m *campaign.Manifest) { m.Overrides.Repeat = 2 }),
+			"--resume", 6, "the campaign 20261130T120000Z-rollback-versions cannot go on, begin another: cell rollback-window[argo-rollouts=v1.7.2,routing=services]: repetitions was 1 and is 2 (and 9 more)"},
+		"a verdict that has changed": {withChangedVerdict(t, completedCampaign(t, nil)), "--resume", 6,
+			"the campaign 20261130T120000Z-rollback-versions cannot go on, begin another: today's models give another verdict on "},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -142,7 +147,8 @@ func withChangedVerdict(t *testing.T, results string) string {
 
 func TestCampaignsListsRemainingRuns(t *testing.T) {
 	t.Parallel()
-	if code, stdout, _ := inProcess(t, "campaigns", "--results", "no/such"); code != exit.Pass || stdout != "no campaign has begun in no/such\n" {
+	if code, stdout, _ := inProcess(t, "campaigns", "--results", "no/such"); code != exit.Pass ||
+		stdout != "no campaign has begun in no/such\n" {
 		t.Errorf("code %d, %s", code, stdout)
 	}
 	results := completedCampaign(t, nil)

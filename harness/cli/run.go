@@ -75,7 +75,8 @@ same flags: --plan takes the hash that it prints.
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("parallel") && f.Parallel < 1 {
-				return exit.UsageError(fmt.Errorf("--parallel: %d is no number of runs at a time, expected 1 to %d", f.Parallel, drills.MaxParallel))
+				return exit.UsageError(fmt.Errorf("--parallel: %d is no number of runs at a time, expected 1 to %d",
+					f.Parallel, drills.MaxParallel))
 			}
 			if !cmd.Flags().Changed(resumeFlag) {
 				return a.startRun(cmd, args[0], f)
@@ -94,7 +95,8 @@ same flags: --plan takes the hash that it prints.
 	addAllowDriftFlag(cmd, &f.allowDrift)
 	a.addFromFlag(cmd)
 	addResultsFlag(cmd, &f.results)
-	cmd.Flags().StringVar(&f.label, "label-filter", "", "Ginkgo label filter over scenarios, providers and versions, e.g. 'rollback-window && argo-rollouts-v1.8.2'")
+	cmd.Flags().StringVar(&f.label, "label-filter", "",
+		"Ginkgo label filter over scenarios, providers and versions, e.g. 'rollback-window && argo-rollouts-v1.8.2'")
 	cmd.Flags().StringVar(&f.versions, "sem-ver-filter", "", "Ginkgo version filter, e.g. argo-rollouts=1.8.2")
 	cmd.Flags().StringVar(&f.junit, "junit", "", "write Ginkgo's JUnit report of all cells to this file")
 	cmd.Flags().StringVar(&f.planHash, "plan", "", "run only if the plan has this hash")
@@ -128,13 +130,15 @@ func (a *app) startRun(cmd *cobra.Command, drill string, f *runFlags) error {
 // addOverrideFlags registers the flags that override a drill's parameters, versions and provider.
 func addOverrideFlags(cmd *cobra.Command, o *plan.Overrides) {
 	cmd.Flags().StringArrayVar(&o.Set, "set", nil, "set a parameter, PARAMETER=YAML")
-	cmd.Flags().StringVar(&o.Rollout, "rollout", "", "ask about a Rollout of your own: its manifest, - for standard input, or FILE#NAMESPACE/NAME; with --context NAMESPACE/NAME")
+	cmd.Flags().StringVar(&o.Rollout, "rollout", "",
+		"ask about a Rollout of your own: its manifest, - for standard input, or FILE#NAMESPACE/NAME; with --context NAMESPACE/NAME")
 	cmd.Flags().StringVar(&o.Deployment, "deployment", "", "ask about a Deployment of your own, likewise")
 	cmd.Flags().StringVar(&o.StatefulSet, "statefulset", "", "ask about a StatefulSet of your own, likewise")
 	cmd.Flags().StringArrayVar(&o.Versions, "version", nil, "use a component version or directory, COMPONENT=VERSION")
 	cmd.Flags().StringVar(&o.Kubernetes, "kubernetes", "", "short for --version kubernetes=VERSION")
 	cmd.Flags().StringVar(&o.Provider, "provider", "", "cluster provider: embedded (simulated pods) or kind (real pods)")
-	cmd.Flags().StringVar(&o.NodeImage, "node-image", "", "kind: auto (kind's own if the engine has or can pull it, else build), build, or a reference")
+	cmd.Flags().StringVar(&o.NodeImage, "node-image", "",
+		"kind: auto (kind's own if the engine has or can pull it, else build), build, or a reference")
 	cmd.Flags().IntVar(&o.Repeat, "repeat", 0, "repetitions of each cell (default: as the drill says)")
 	completeBy(cmd, "set", completeSet)
 	completeBy(cmd, "version", completeVersion)
@@ -167,7 +171,8 @@ func (a *app) run(ctx context.Context, arg string, f *runFlags) error {
 		return err
 	}
 	if f.planHash != "" && f.planHash != p.Hash() {
-		return &exit.Error{Code: exit.Refused, Err: fmt.Errorf("the plan has the hash %s, not %s: look at `reckon plan %s` again", p.Hash(), f.planHash, arg)}
+		return &exit.Error{Code: exit.Refused,
+			Err: fmt.Errorf("the plan has the hash %s, not %s: look at `reckon plan %s` again", p.Hash(), f.planHash, arg)}
 	}
 	w, err := a.newExecutor(f)
 	if err != nil {

@@ -37,7 +37,8 @@ func TestInterruptLeavesNothing(t *testing.T) {
 		{name: "during the set-up", at: ": deploy v1", tier: tier.Wide},
 		{name: "by SIGTERM during the upgrade", at: ": upgrade to v2", signals: []syscall.Signal{syscall.SIGTERM}, tier: tier.Wide},
 		{name: "by a hang-up while v1 goes", at: ": wait for v1 to be gone", signals: []syscall.Signal{syscall.SIGHUP}, tier: tier.Wide},
-		{name: "thrice during the ramp", at: ": pods become ready", signals: []syscall.Signal{syscall.SIGINT, syscall.SIGINT, syscall.SIGINT}},
+		{name: "thrice during the ramp", at: ": pods become ready",
+			signals: []syscall.Signal{syscall.SIGINT, syscall.SIGINT, syscall.SIGINT}},
 		{name: "while nothing may happen", at: ": quiet", tier: tier.Wide},
 		{name: "during the tear-down", at: ": removing the cluster", tier: tier.Wide},
 		{name: "with two runs under way", at: ": deploy v1", args: []string{"--repeat", "3", "--parallel", "2"}, tier: tier.Long},
@@ -447,7 +448,8 @@ func TestConcurrentResumeIsRefused(t *testing.T) {
 	a.await(": starting a cluster")
 	b := p.run("--resume")
 	b.expectExit(6)
-	if want := fmt.Sprintf("is being run by process %d", a.cmd.Process.Pid); !strings.Contains(b.stderrText(), want) || strings.Count(b.stderrText(), "\n") != 1 {
+	if want := fmt.Sprintf("is being run by process %d", a.cmd.Process.Pid); !strings.Contains(b.stderrText(), want) ||
+		strings.Count(b.stderrText(), "\n") != 1 {
 		t.Errorf("the second says %q, want %q", b.stderrText(), want)
 	}
 	a.expectExit(0)

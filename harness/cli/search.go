@@ -50,8 +50,10 @@ Of a Deployment: ` + scripted.SearchMovesHelp + `.
 With --confirm each script that is told is played on the real controller.
 
 ` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted, exit.Cleanup),
-		Example: examples("reckon search --rollout checkout.yaml", "reckon search --rollout checkout.yaml --from v1.8.3 --to v1.9.2 --confirm",
-			"reckon search --rollout checkout.yaml --guard stuck --moves 6 --drill found.yaml", "reckon search --statefulset db.yaml --from v1.34.3 --to v1.35.0"),
+		Example: examples("reckon search --rollout checkout.yaml",
+			"reckon search --rollout checkout.yaml --from v1.8.3 --to v1.9.2 --confirm",
+			"reckon search --rollout checkout.yaml --guard stuck --moves 6 --drill found.yaml",
+			"reckon search --statefulset db.yaml --from v1.34.3 --to v1.35.0"),
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.search(cmd.Context(), f) },
 	}
@@ -60,7 +62,9 @@ With --confirm each script that is told is played on the real controller.
 	cmd.Flags().StringVar(&f.StatefulSet, "statefulset", "", "a StatefulSet of your own, likewise")
 	cmd.Flags().StringArrayVar(&f.Set, "set", nil, "set a parameter of scenario rollout, deployment or statefulset, PARAMETER=YAML")
 	cmd.Flags().StringArrayVar(&f.Versions, "version", nil, "version of the controller, argo-rollouts=VERSION or kubernetes=VERSION")
-	cmd.Flags().StringArrayVar(&f.Guards, "guard", nil, "look for this only, one of "+strings.Join(search.RolloutGuards(), ", ")+", or of the other kinds "+strings.Join(search.WorkloadGuards(), ", ")+"; a guard may have a limit, such as overload=2 (default: all but missing)")
+	cmd.Flags().StringArrayVar(&f.Guards, "guard", nil,
+		"look for this only, one of "+strings.Join(search.RolloutGuards(), ", ")+", or of the other kinds "+
+			strings.Join(search.WorkloadGuards(), ", ")+"; a guard may have a limit, such as overload=2 (default: all but missing)")
 	cmd.Flags().IntVar(&f.MaxMoves, "moves", 5, "most moves of a script")
 	cmd.Flags().IntVar(&f.MaxFaults, "most", 5, "tell so many of what is found, the fewest moves first; 0: all")
 	cmd.Flags().StringVar(&f.From, "from", "", "release that --to is compared with")

@@ -55,7 +55,8 @@ func TestSearchOnUnmodeledReleaseIsInconclusive(t *testing.T) {
 func TestSearchDrillReproducesFaults(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "found.yaml")
-	code, _, stderr := inProcess(t, "search", "--rollout", "../../manifests/examples/checkout.yaml", "--set", "rollbackWindow=3", "--from", "v1.8.3", "--to", "v1.9.2",
+	code, _, stderr := inProcess(t, "search", "--rollout", "../../manifests/examples/checkout.yaml", "--set",
+		"rollbackWindow=3", "--from", "v1.8.3", "--to", "v1.9.2",
 		"--moves", "3", "--drill", file, "-o", "json")
 	if code != exit.Pass || stderr != "" {
 		t.Fatalf("code %d, %s", code, stderr)
@@ -63,7 +64,8 @@ func TestSearchDrillReproducesFaults(t *testing.T) {
 	if _, err := os.Stat(file); err == nil {
 		t.Error("nothing was found, and there is a drill file")
 	}
-	code, stdout, stderr := inProcess(t, "search", "--rollout", "../../manifests/examples/checkout.yaml", "--set", "rollbackWindow=3", "--moves", "3", "--drill", file, "-o", "json")
+	code, stdout, stderr := inProcess(t, "search", "--rollout", "../../manifests/examples/checkout.yaml",
+		"--set", "rollbackWindow=3", "--moves", "3", "--drill", file, "-o", "json")
 	var out struct {
 		Faults []struct {
 			What   []string

@@ -27,7 +27,8 @@ func (a *app) printShardPlan(p *plan.Plan, shards int, output string) error {
 	var names []string
 	var out []shardSummary
 	for i, cells := range dealt {
-		d := shardSummary{Shard: plan.Shard{Number: i + 1, Total: shards}, ExpectedSec: (&plan.Plan{Parallel: p.Parallel, Cells: cells}).ExpectedDuration().Seconds()}
+		d := shardSummary{Shard: plan.Shard{Number: i + 1, Total: shards},
+			ExpectedSec: (&plan.Plan{Parallel: p.Parallel, Cells: cells}).ExpectedDuration().Seconds()}
 		for _, c := range cells {
 			d.Cells = append(d.Cells, c.Name)
 		}
@@ -54,7 +55,8 @@ func (a *app) printShards(p *plan.Plan, shards []shardSummary) error {
 		longest = max(longest, s.ExpectedSec)
 		rows = append(rows, []string{s.Shard.String(), strconv.Itoa(len(s.Cells)), formatSeconds(s.ExpectedSec)})
 	}
-	page.Text("", fmt.Sprintf("drill %s: %d cells in %d shards, about %s in place of %s, hash %s", p.Drill, len(p.Cells), len(shards), formatSeconds(longest), p.ExpectedDuration().Round(time.Second), p.Hash()))
+	page.Text("", fmt.Sprintf("drill %s: %d cells in %d shards, about %s in place of %s, hash %s", p.Drill,
+		len(p.Cells), len(shards), formatSeconds(longest), p.ExpectedDuration().Round(time.Second), p.Hash()))
 	page.Text("", "")
 	page.Table([]string{"SHARD", "CELLS", "EXPECTED"}, rows...)
 	return page.Err()

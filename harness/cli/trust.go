@@ -18,7 +18,8 @@ import (
 type contextFlags struct{ context, kubeconfig, trust string }
 
 func (f *contextFlags) add(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.context, "context", "", "kubeconfig context of an existing cluster; the current context is never used implicitly")
+	cmd.Flags().StringVar(&f.context, "context", "",
+		"kubeconfig context of an existing cluster; the current context is never used implicitly")
 	cmd.Flags().StringVar(&f.kubeconfig, "kubeconfig", "", "file that has the context (default: as kubectl finds it)")
 	cmd.Flags().StringVar(&f.trust, "trust", trust.DefaultFile, "file that says what may be touched")
 }
@@ -53,17 +54,21 @@ Run it again to change the tier or renew the entry. Only the namespaces that you
 change. This command reads the namespace kube-system and writes nothing to the cluster.
 
 ` + exitCodesHelp(exit.Pass, exit.Usage, exit.Refused),
-		Example: examples("reckon trust --context stage -n shop", "reckon trust --context stage -n shop --tier template --expires 2027-03-31"),
-		Args:    cobra.NoArgs,
+		Example: examples("reckon trust --context stage -n shop",
+			"reckon trust --context stage -n shop --tier template --expires 2027-03-31"),
+		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c.Tier = trust.Tier(tier)
 			return a.trust(cmd.Context(), f, c)
 		},
 	}
 	f.add(cmd)
-	cmd.Flags().StringSliceVarP(&c.Namespaces, "namespace", "n", nil, "a namespace that may be touched; several with commas, or the flag again")
-	cmd.Flags().StringVar(&tier, "tier", string(trust.Watch), "how far: watch writes nothing, status also aborts, retries and promotes, template also changes specs; jobs makes those of run --on, and nothing else")
-	cmd.Flags().StringVar(&c.Expires, "expires", "", fmt.Sprintf("the last day, such as 2027-03-31 (default: in %d days)", defaultTrustDays))
+	cmd.Flags().StringSliceVarP(&c.Namespaces, "namespace", "n", nil,
+		"a namespace that may be touched; several with commas, or the flag again")
+	cmd.Flags().StringVar(&tier, "tier", string(trust.Watch),
+		"how far: watch writes nothing, status also aborts, retries and promotes, template also changes specs; jobs makes those of run --on, and nothing else")
+	cmd.Flags().StringVar(&c.Expires, "expires", "",
+		fmt.Sprintf("the last day, such as 2027-03-31 (default: in %d days)", defaultTrustDays))
 	complete(cmd, "tier", trust.Tiers())
 	return cmd
 }

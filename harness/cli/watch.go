@@ -35,7 +35,8 @@ type watchFlags struct {
 func (f *watchFlags) permissions() []trust.Permission {
 	site := livewatch.Site{Namespace: f.namespace}
 	if !f.all {
-		return slices.Concat(livedrill.ReadPermissions(site), site.OptionalPermissions(), site.ControllerPermissions(f.rbac.controllerNamespace))
+		return slices.Concat(livedrill.ReadPermissions(site), site.OptionalPermissions(),
+			site.ControllerPermissions(f.rbac.controllerNamespace))
 	}
 	site.Controller = &livewatch.Controller{Namespace: cmp.Or(f.rbac.controllerNamespace, "argo-rollouts")}
 	return livedrill.ReadPermissions(site)
@@ -58,8 +59,9 @@ Nothing is written to the cluster. -o role prints the RBAC objects that watch an
 need. With --all they include the controller's namespace, by default argo-rollouts.
 
 ` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Refused),
-		Example: examples("reckon watch -n shop -o role | kubectl --context stage apply -f -", "reckon watch --context stage -n shop rollout/checkout", "reckon watch --context stage -n shop --all"),
-		Args:    cobra.MaximumNArgs(1),
+		Example: examples("reckon watch -n shop -o role | kubectl --context stage apply -f -",
+			"reckon watch --context stage -n shop rollout/checkout", "reckon watch --context stage -n shop --all"),
+		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if f.namespace == "" {
 				return exit.UsageError(errors.New("--namespace is missing, such as -n shop"))
@@ -78,7 +80,8 @@ need. With --all they include the controller's namespace, by default argo-rollou
 	}
 	f.add(cmd)
 	cmd.Flags().StringVarP(&f.namespace, "namespace", "n", "", "namespace of the Rollout")
-	cmd.Flags().StringArrayVar(&f.versions, "version", nil, "release that runs there, "+scenario.ArgoRollouts+"=VERSION (default: as its Deployment says, in a trusted namespace)")
+	cmd.Flags().StringArrayVar(&f.versions, "version", nil, "release that runs there, "+scenario.ArgoRollouts+
+		"=VERSION (default: as its Deployment says, in a trusted namespace)")
 	cmd.Flags().BoolVar(&f.all, "all", false, "watch all Rollouts there while their controller is replaced by another release")
 	f.rbac.add(cmd)
 	f.rbac.addControllerNamespace(cmd)
@@ -95,7 +98,8 @@ func parseRolloutName(arg string) (string, error) {
 	if !typed {
 		kind, name = "rollout", arg
 	}
-	if !slices.Contains([]string{"rollout", "rollouts", "ro", "rollout.argoproj.io", "rollouts.argoproj.io"}, kind) || name == "" || strings.Contains(name, "/") {
+	if !slices.Contains([]string{"rollout", "rollouts", "ro", "rollout.argoproj.io", "rollouts.argoproj.io"}, kind) ||
+		name == "" || strings.Contains(name, "/") {
 		return "", fmt.Errorf("%q is no Rollout, expected one such as rollout/checkout", arg)
 	}
 	return name, nil
@@ -117,7 +121,8 @@ func parseRolloutsVersion(versions []string) (string, error) {
 
 // openNamespace connects to a namespace of an existing cluster and determines the Argo Rollouts
 // version that runs there.
-func (a *app) openNamespace(ctx context.Context, f contextFlags, namespace string, tier trust.Tier, versions []string) (livewatch.Site, string, error) {
+func (a *app) openNamespace(ctx context.Context, f contextFlags, namespace string, tier trust.Tier,
+	versions []string) (livewatch.Site, string, error) {
 	version, err := parseRolloutsVersion(versions)
 	if err != nil {
 		return livewatch.Site{}, "", exit.UsageError(err)
@@ -158,7 +163,8 @@ func (a *app) watchAll(ctx context.Context, f watchFlags) error {
 
 func (a *app) newWatchRun(site livewatch.Site, f watchFlags, cell, version string) livewatch.Run {
 	return livewatch.Run{
-		Site: site, Drill: "watch", Cell: fmt.Sprintf("watch[%s]", cell), Version: version, Gate: judge.Gate{Claims: "fail", Guards: "report"},
+		Site: site, Drill: "watch", Cell: fmt.Sprintf("watch[%s]", cell), Version: version,
+		Gate:    judge.Gate{Claims: "fail", Guards: "report"},
 		Results: f.results, ReckonVersion: ownVersion(), Logf: a.newStatus().Printf,
 	}
 }

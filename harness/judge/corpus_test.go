@@ -197,14 +197,17 @@ func (p *parser) parse(line string) {
 		p.expect("=")
 		a := p.next("a series")
 		p.expect("/")
-		c.defs = append(c.defs, series.Definition{Name: name, Unit: "x", Derive: &series.Derived{Inputs: []string{a, p.next("a series")}, Value: func(in []float64) float64 { return in[0] / max(in[1], 1) }}})
+		c.defs = append(c.defs, series.Definition{Name: name, Unit: "x",
+			Derive: &series.Derived{Inputs: []string{a, p.next("a series")},
+				Value: func(in []float64) float64 { return in[0] / max(in[1], 1) }}})
 	case "step":
 		p.step(c)
 	case "gap":
 		p.gap(c)
 	case "fault":
 		what, at := p.point()
-		c.facts = append(c.facts, corpusRecord{Record: recording.Record{T: int64(at), Fault: &recording.Fault{What: what, Detail: strings.Join(p.rest(), " ")}}})
+		c.facts = append(c.facts, corpusRecord{Record: recording.Record{T: int64(at),
+			Fault: &recording.Fault{What: what, Detail: strings.Join(p.rest(), " ")}}})
 	case "signs":
 		p.heartbeats(c)
 	case "end":
@@ -305,7 +308,10 @@ func (p *parser) source(c *corpusCase, verb string) {
 	def := series.Definition{Name: name}
 	switch verb {
 	case "state":
-		def.Object = &series.FromObject{Resource: name, Value: func(v *series.View) (series.Value, bool) { return valueOf(v.Message), true }}
+		def.Object = &series.FromObject{Resource: name, Value: func(v *series.View) (series.Value, bool) {
+			return valueOf(v.Message),
+				true
+		}}
 	case "sample":
 		def.Sample = &series.FromSample{Series: name}
 	case "delivered":
@@ -342,19 +348,21 @@ func (p *parser) part(c *corpusCase) {
 	name := p.next("a name")
 	p.expect("=")
 	of, n := p.next("a state"), int(p.number())
-	c.defs = append(c.defs, series.Definition{Name: name, Object: &series.FromObject{Resource: of, Value: func(v *series.View) (series.Value, bool) {
-		parts := strings.Split(v.Message, ",")
-		if n < 1 || n > len(parts) {
-			return series.Value{}, false
-		}
-		return valueOf(parts[n-1]), true
-	}}})
+	c.defs = append(c.defs, series.Definition{Name: name,
+		Object: &series.FromObject{Resource: of, Value: func(v *series.View) (series.Value, bool) {
+			parts := strings.Split(v.Message, ",")
+			if n < 1 || n > len(parts) {
+				return series.Value{}, false
+			}
+			return valueOf(parts[n-1]), true
+		}}})
 }
 
 // total parses objects that are created and deleted, and a series that counts them.
 func (p *parser) total(c *corpusCase) {
 	name := p.next("a name")
-	c.defs = append(c.defs, series.Definition{Name: name, Sum: &series.SumOfObjects{Resource: name, Value: func(*series.View) (float64, bool) { return 1, true }}})
+	c.defs = append(c.defs, series.Definition{Name: name,
+		Sum: &series.SumOfObjects{Resource: name, Value: func(*series.View) (float64, bool) { return 1, true }}})
 	for len(p.words) > 0 {
 		rv := p.version()
 		object, at := p.point()
@@ -362,7 +370,9 @@ func (p *parser) total(c *corpusCase) {
 		if gone, ok := strings.CutPrefix(object, "-"); ok {
 			object, change = gone, recording.Deleted
 		}
-		c.facts = append(c.facts, corpusRecord{rv: rv, Record: recording.Record{T: int64(at), Object: &recording.Object{Change: change, Resource: name, Name: object, Body: json.RawMessage("{}")}}})
+		c.facts = append(c.facts, corpusRecord{rv: rv,
+			Record: recording.Record{T: int64(at),
+				Object: &recording.Object{Change: change, Resource: name, Name: object, Body: json.RawMessage("{}")}}})
 	}
 }
 
@@ -411,9 +421,11 @@ func (p *parser) heartbeats(c *corpusCase) {
 func (p *parser) step(c *corpusCase) {
 	name := p.next("a name")
 	from, to := p.span()
-	c.facts = append(c.facts, corpusRecord{Record: recording.Record{T: int64(from), Step: &recording.StepEvent{Name: name, Phase: "begin"}}})
+	c.facts = append(c.facts, corpusRecord{Record: recording.Record{T: int64(from),
+		Step: &recording.StepEvent{Name: name, Phase: "begin"}}})
 	if to >= 0 {
-		c.facts = append(c.facts, corpusRecord{Record: recording.Record{T: int64(to), Step: &recording.StepEvent{Name: name, Phase: "end"}}})
+		c.facts = append(c.facts, corpusRecord{Record: recording.Record{T: int64(to),
+			Step: &recording.StepEvent{Name: name, Phase: "end"}}})
 	}
 }
 
@@ -424,7 +436,8 @@ func (p *parser) gap(c *corpusCase) {
 	if kind != "lossy" && kind != "lossless" {
 		p.fail("expected lossy or lossless, not %q", kind)
 	}
-	c.facts = append(c.facts, corpusRecord{Record: recording.Record{T: int64(to), Gap: &recording.Gap{Resource: resource, FromNS: int64(from), ToNS: int64(to), Lossless: kind == "lossless", Reason: kind}}})
+	c.facts = append(c.facts, corpusRecord{Record: recording.Record{T: int64(to),
+		Gap: &recording.Gap{Resource: resource, FromNS: int64(from), ToNS: int64(to), Lossless: kind == "lossless", Reason: kind}}})
 }
 
 func (p *parser) window() series.Window {

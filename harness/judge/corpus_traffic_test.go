@@ -49,7 +49,8 @@ func (p *parser) outcome(tr *recording.Traffic) int64 {
 	what, version, _ := strings.Cut(what, ":")
 	cause, target, _ := strings.Cut(what, "/")
 	if slices.Contains(recording.Causes(), recording.Cause(cause)) {
-		tr.Failures = append(tr.Failures, recording.Failure{Cause: recording.Cause(cause), Target: target, Version: version, N: n, Text: cause + " it was"})
+		tr.Failures = append(tr.Failures,
+			recording.Failure{Cause: recording.Cause(cause), Target: target, Version: version, N: n, Text: cause + " it was"})
 		return n
 	}
 	tr.Answers = append(tr.Answers, recording.PodResponses{Version: what, Pod: what + "-0", N: n})
@@ -184,7 +185,8 @@ func (p *parser) agree() judge.Check {
 func disagreements(ds []judge.Disagreement) string {
 	out := ""
 	for _, d := range ds {
-		out += fmt.Sprintf(" [%s, %s for %s", d.Between, time.Duration(d.FromSec*1e9).Round(time.Millisecond), time.Duration(d.ForSec*1e9).Round(time.Millisecond))
+		out += fmt.Sprintf(" [%s, %s for %s", d.Between, time.Duration(d.FromSec*1e9).Round(time.Millisecond),
+			time.Duration(d.ForSec*1e9).Round(time.Millisecond))
 		if d.Ongoing {
 			out += " to the end"
 		}

@@ -19,7 +19,8 @@ func verdict(t *testing.T) judge.Verdict {
 	p := &parser{file: "f"}
 	p.cases = []*corpusCase{c}
 	for _, line := range []string{
-		"state weight 0@1 100@4", "state available 3@1", "events logged x@2", "derived load = weight / available", "step drill 1..9", "gap weight 5..6 lossless",
+		"state weight 0@1 100@4", "state available 3@1", "events logged x@2", "derived load = weight / available",
+		"step drill 1..9", "gap weight 5..6 lossless",
 	} {
 		p.parse(line)
 	}
@@ -27,16 +28,19 @@ func verdict(t *testing.T) judge.Verdict {
 	window := series.Window{From: "drill", To: "drill"}
 	v, err := judge.Judge(
 		recording.Header{
-			RunID: "run", Drill: "d", Cell: "c", Repetition: 2, Scenario: "s", Cluster: recording.Cluster{Provider: "embedded", Facts: map[string]string{"b": "2", "a": "1"}},
+			RunID: "run", Drill: "d", Cell: "c", Repetition: 2, Scenario: "s",
+			Cluster:    recording.Cluster{Provider: "embedded", Facts: map[string]string{"b": "2", "a": "1"}},
 			Components: []recording.Component{{Name: "argo-rollouts", Version: "v1.8.2", Digests: map[string]string{"y": "2", "x": "1"}}},
 		},
 		judge.Prediction{
 			Model: "m", Notes: []string{"note"},
 			Claims: []judge.Claim{
-				{ID: "w", Sentence: "weights", Basis: []string{"file.go:1"}, Check: judge.Sequence{Of: "weight", Want: judge.Numbers(0, 100), Window: window}},
+				{ID: "w", Sentence: "weights", Basis: []string{"file.go:1"},
+					Check: judge.Sequence{Of: "weight", Want: judge.Numbers(0, 100), Window: window}},
 				{ID: "f", Sentence: "the end", Check: judge.Final{Of: "weight", Want: series.Number(0)}},
 			},
-			Guards: []judge.Guard{{ID: "load", Sentence: "load", Basis: []string{"weight / available"}, Series: "load", Limit: 1.5, Expected: &expected, Window: window}},
+			Guards: []judge.Guard{{ID: "load", Sentence: "load", Basis: []string{"weight / available"},
+				Series: "load", Limit: 1.5, Expected: &expected, Window: window}},
 		},
 		c.set(t), judge.Gate{Claims: "fail", Guards: "fail"})
 	if err != nil {
@@ -65,15 +69,19 @@ func TestVerdictIsTheSameForTheSameInput(t *testing.T) {
 func TestVerdictIdentifiesRun(t *testing.T) {
 	t.Parallel()
 	v := verdict(t)
-	if v.Format != judge.VerdictFormat || v.RunID != "run" || v.Drill != "d" || v.Cell != "c" || v.Repetition != 2 || v.Scenario != "s" || v.Model != "m" ||
-		v.Outcome != judge.Fail || v.LastedSec != 10 || v.Facts != 7 || len(v.Components) != 1 || v.Cluster.Provider != "embedded" || !slices.Equal(v.Notes, []string{"note"}) {
+	if v.Format != judge.VerdictFormat || v.RunID != "run" || v.Drill != "d" || v.Cell != "c" || v.Repetition != 2 ||
+		v.Scenario != "s" || v.Model != "m" ||
+		v.Outcome != judge.Fail || v.LastedSec != 10 || v.Facts != 7 || len(v.Components) != 1 ||
+		v.Cluster.Provider != "embedded" || !slices.Equal(v.Notes, []string{"note"}) {
 		t.Errorf("verdict %+v", v)
 	}
-	if want := []string{"claim f: weight ended as 100", "guard load: load reached 33.33, the limit is 1.5"}; !slices.Equal(v.Reasons, want) {
+	if want := []string{"claim f: weight ended as 100", "guard load: load reached 33.33, the limit is 1.5"}; !slices.Equal(v.Reasons,
+		want) {
 		t.Errorf("reasons %q", v.Reasons)
 	}
 	g := v.Guards[0]
-	if g.Series != "load" || g.Unit != "x" || g.Status != judge.Broken || g.AboveSec != 5 || *g.AtSec != 4 || len(g.Notes) != 1 || !strings.Contains(g.Notes[0], "uncertain") {
+	if g.Series != "load" || g.Unit != "x" || g.Status != judge.Broken || g.AboveSec != 5 || *g.AtSec != 4 ||
+		len(g.Notes) != 1 || !strings.Contains(g.Notes[0], "uncertain") {
 		t.Errorf("guard %+v", g)
 	}
 }
@@ -99,16 +107,18 @@ func TestChecksReportPredictionAndSeries(t *testing.T) {
 		predicted string
 		series    []string
 	}{
-		"sequence":                    {judge.Sequence{Of: "w", Want: judge.Numbers(0, 100)}, "0 → 100", []string{"w"}},
-		"sequence of nothing":         {judge.Sequence{Of: "w", LivenessSeries: "l"}, "(nothing)", []string{"w", "l"}},
-		"extremum":                    {judge.Extremum{Of: "w", While: below, Want: 100}, "100", []string{"w", "available"}},
-		"extremum with its companion": {judge.Extremum{Of: "w", While: below, Want: 100, First: &judge.FirstAt{Of: "size", Want: 2, Unit: "pods"}}, "100, first at 2 pods", []string{"w", "available", "size"}},
-		"always":                      {judge.Always{Cond: below}, "always < 20", []string{"available"}},
-		"count":                       {judge.Count{Of: "e", Min: 1, Max: 1, LivenessSeries: "l"}, "1", []string{"e", "l"}},
-		"count between bounds":        {judge.Count{Of: "e", Min: 1, Max: 3}, "1 to 3", []string{"e"}},
-		"final":                       {judge.Final{Of: "p", Want: series.Text("Healthy")}, "Healthy", []string{"p"}},
-		"quiet":                       {judge.Quiet{Of: []string{"a", "b"}, For: 10 * time.Second}, "no change for 10.000 s", []string{"a", "b"}},
-		"within":                      {judge.Within{From: below, To: judge.Cond{Series: "w"}, Min: time.Second, Max: 2 * time.Second}, "1.000 s to 2.000 s", []string{"available", "w"}},
+		"sequence":            {judge.Sequence{Of: "w", Want: judge.Numbers(0, 100)}, "0 → 100", []string{"w"}},
+		"sequence of nothing": {judge.Sequence{Of: "w", LivenessSeries: "l"}, "(nothing)", []string{"w", "l"}},
+		"extremum":            {judge.Extremum{Of: "w", While: below, Want: 100}, "100", []string{"w", "available"}},
+		"extremum with its companion": {judge.Extremum{Of: "w", While: below, Want: 100,
+			First: &judge.FirstAt{Of: "size", Want: 2, Unit: "pods"}}, "100, first at 2 pods", []string{"w", "available", "size"}},
+		"always":               {judge.Always{Cond: below}, "always < 20", []string{"available"}},
+		"count":                {judge.Count{Of: "e", Min: 1, Max: 1, LivenessSeries: "l"}, "1", []string{"e", "l"}},
+		"count between bounds": {judge.Count{Of: "e", Min: 1, Max: 3}, "1 to 3", []string{"e"}},
+		"final":                {judge.Final{Of: "p", Want: series.Text("Healthy")}, "Healthy", []string{"p"}},
+		"quiet":                {judge.Quiet{Of: []string{"a", "b"}, For: 10 * time.Second}, "no change for 10.000 s", []string{"a", "b"}},
+		"within": {judge.Within{From: below, To: judge.Cond{Series: "w"}, Min: time.Second, Max: 2 * time.Second},
+			"1.000 s to 2.000 s", []string{"available", "w"}},
 	} {
 		if got := c.check.Predicted(); got != c.predicted {
 			t.Errorf("%s: predicted %q, want %q", name, got, c.predicted)

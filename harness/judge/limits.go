@@ -22,9 +22,11 @@ const defaultLatencyLimit = 500
 // RequestGuards returns guards on a client's error rate (percent per one-second window) and
 // latency. Both count only requests that were sent on schedule, and read the series of
 // series.RequestDefinitions. The caller sets the expected values and the error guard's Basis.
-func RequestGuards(client string, sentences map[string]string, limits map[string]float64, defaultErrors float64, window series.Window) (errors, latency Guard) {
+func RequestGuards(client string, sentences map[string]string, limits map[string]float64, defaultErrors float64,
+	window series.Window) (errors, latency Guard) {
 	of := func(id, name string, fallback float64) Guard {
-		return Guard{ID: id, Sentence: sentences[id], Client: client, Series: series.OnTimeName(name), Limit: LimitOf(limits, id, fallback), Window: window}
+		return Guard{ID: id, Sentence: sentences[id], Client: client, Series: series.OnTimeName(name),
+			Limit: LimitOf(limits, id, fallback), Window: window}
 	}
 	errors = of(ErrorsGuard, series.FailedShareName(client), defaultErrors)
 	latency = of(LatencyGuard, series.P99Name(client), defaultLatencyLimit)

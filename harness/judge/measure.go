@@ -253,7 +253,8 @@ func latencies(h *series.Histogram) *LatencyResult {
 func busiestPods(t *series.Tally, n int) []PodResult {
 	var out []PodResult
 	for pod, count := range t.Pods {
-		out = append(out, PodResult{Pod: pod.Name, Version: pod.Version, N: count, PerSecond: hundredths(float64(count) / t.Span.Seconds())})
+		out = append(out, PodResult{Pod: pod.Name, Version: pod.Version, N: count,
+			PerSecond: hundredths(float64(count) / t.Span.Seconds())})
 	}
 	slices.SortFunc(out, func(a, b PodResult) int {
 		return cmp.Or(cmp.Compare(b.N, a.N), strings.Compare(a.Pod, b.Pod), strings.Compare(a.Version, b.Version))

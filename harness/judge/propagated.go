@@ -124,7 +124,8 @@ func (c Propagated) evalChange(set *series.Set, from, to *series.Series, f Findi
 	f = f.at(p.change)
 	when := series.Interval{From: p.change.T - watchLag, To: p.change.T + c.Within}
 	if set.End < when.To {
-		f.Status, f.Why = Inconclusive, fmt.Sprintf("%s became %s less than %s before the end of the recording", c.From, p.change.Value, seconds(c.Within))
+		f.Status, f.Why = Inconclusive,
+			fmt.Sprintf("%s became %s less than %s before the end of the recording", c.From, p.change.Value, seconds(c.Within))
 		return f
 	}
 	f.Status = Broken
@@ -166,7 +167,8 @@ func formatDelays(all []propagation) string {
 	case ok:
 		text = fmt.Sprintf("%s: %s to %s (median %s)", changeCount(len(all)), seconds(d.shortest), seconds(d.longest), seconds(d.median))
 	}
-	return text + countSuffix(int64(overtaken), "overtaken by the next") + countSuffix(int64(already), "back to what is there") + countSuffix(int64(missed), "not within the limit")
+	return text + countSuffix(int64(overtaken), "overtaken by the next") + countSuffix(int64(already), "back to what is there") +
+		countSuffix(int64(missed), "not within the limit")
 }
 
 func changeCount(n int) string {

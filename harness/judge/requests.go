@@ -149,7 +149,8 @@ func (c Requests) Eval(set *series.Set) (Finding, error) {
 	case most < c.Min:
 		f.Status, f.Why = Broken, c.why(most)
 	case least < c.Min || most > c.Max:
-		f.Status, f.Why = Inconclusive, fmt.Sprintf("%d of the requests were due in an interval across the begin or end of the window", most-least)
+		f.Status, f.Why = Inconclusive,
+			fmt.Sprintf("%d of the requests were due in an interval across the begin or end of the window", most-least)
 	}
 	return checkTrafficGaps(set, c.Client, in, checkGaps(set, in, true, f, c.Series()...)), nil
 }

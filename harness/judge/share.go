@@ -88,7 +88,9 @@ func (c TrafficShare) Eval(set *series.Set) (Finding, error) {
 		return f, nil // a gap cannot undo an observed violation
 	}
 	if need := c.requiredRequests(all); int64(f.Samples) < need {
-		f.Status, f.Why = Inconclusive, fmt.Sprintf("%d requests in all stretches together are too few: to tell a share that is off by %.6g points takes %d", f.Samples, c.resolution(), need)
+		f.Status, f.Why = Inconclusive,
+			fmt.Sprintf("%d requests in all stretches together are too few: to tell a share that is off by %.6g points takes %d",
+				f.Samples, c.resolution(), need)
 		return f, nil
 	}
 	return checkTrafficGaps(set, c.Client, in, f), nil
@@ -242,9 +244,11 @@ func (c TrafficShare) why(st segment, e ShareEstimate) string {
 	case 0:
 		return fmt.Sprintf("%d of %d requests were for %s at a weight of 0 %%, which tolerates none", st.k, st.n, c.Version)
 	case 100:
-		return fmt.Sprintf("%d of %d requests were not for %s at a weight of 100 %%, which tolerates none", st.n-st.k-st.unknown, st.n, c.Version)
+		return fmt.Sprintf("%d of %d requests were not for %s at a weight of 100 %%, which tolerates none",
+			st.n-st.k-st.unknown, st.n, c.Version)
 	}
-	return fmt.Sprintf("at a weight of %s, %d of %d requests were for %s, %s (%s)", percent(st.point.Value.Num), e.K, e.N, c.Version, percent(e.Percent), e.formatInterval())
+	return fmt.Sprintf("at a weight of %s, %d of %d requests were for %s, %s (%s)", percent(st.point.Value.Num),
+		e.K, e.N, c.Version, percent(e.Percent), e.formatInterval())
 }
 
 // maxInlineSegments is the maximum number of segments listed in the one-line summary. The detail
@@ -260,7 +264,8 @@ func countSuffix(n int64, what string) string {
 
 // title returns the detail table's title, including which requests were ignored and why.
 func (c TrafficShare) title() string {
-	text := fmt.Sprintf("share of %s for each stretch of a constant weight, with binomial intervals at %s over all", c.Version, percent(100*c.level()))
+	text := fmt.Sprintf("share of %s for each stretch of a constant weight, with binomial intervals at %s over all",
+		c.Version, percent(100*c.level()))
 	if c.Propagation > 0 {
 		text += fmt.Sprintf("; %s after each change are left out", seconds(c.Propagation))
 	}
@@ -273,7 +278,8 @@ func (c TrafficShare) title() string {
 func (c TrafficShare) table(all []segment) *Table {
 	t := &Table{
 		Title: c.title(),
-		Head:  []string{"from", "for", "weight", "requests", "for " + c.Version, "target unknown", "client races", "share", "interval", "result"},
+		Head: []string{"from", "for", "weight", "requests", "for " + c.Version, "target unknown", "client races",
+			"share", "interval", "result"},
 	}
 	for _, st := range all {
 		e, result := st.estimate(st.level), "in proportion"

@@ -30,7 +30,8 @@ func rollout(t testing.TB, rng *rand.Rand, weights []int, n int64, share func(we
 	t.Helper()
 	var facts []recording.Record
 	for i, w := range weights {
-		facts = append(facts, recording.Record{T: int64(secs(float64(i))), Sample: &recording.Sample{Series: "w", Value: float64(w), AtNS: int64(secs(float64(i))) + 1}})
+		facts = append(facts, recording.Record{T: int64(secs(float64(i))),
+			Sample: &recording.Sample{Series: "w", Value: float64(w), AtNS: int64(secs(float64(i))) + 1}})
 		for j := range 10 {
 			k := int64(0)
 			for range n {
@@ -156,13 +157,15 @@ func TestWeightAgreementMeasuresResponseLag(t *testing.T) {
 			}
 			return float64(w) / 100
 		})
-		f := eval(t, judge.WeightAgreement{RequestTarget: canary, Delivered: "w", Limits: judge.LagLimits{Answer: 500 * time.Millisecond}}, set)
+		f := eval(t, judge.WeightAgreement{RequestTarget: canary, Delivered: "w", Limits: judge.LagLimits{Answer: 500 * time.Millisecond}},
+			set)
 		if len(f.Disagreements) != 1 || f.Status != judge.Broken {
 			rt.Fatalf("%s, %+v", f.Observed, f.Disagreements)
 		}
 		d := f.Disagreements[0]
 		// The end is only as precise as the sliding window, which is 1 s.
-		if want := float64(lag) / 10; math.Abs(d.FromSec-2) > 0.01 || d.ForSec > want+0.01 || d.ForSec < want-1 || d.Cause != judge.Unexplained {
+		if want := float64(lag) / 10; math.Abs(d.FromSec-2) > 0.01 || d.ForSec > want+0.01 || d.ForSec < want-1 ||
+			d.Cause != judge.Unexplained {
 			rt.Errorf("%+v, want 2 s and %g s", d, want)
 		}
 	})
@@ -230,7 +233,8 @@ func formatMeasure(m judge.MeasureResult) string {
 		fmt.Fprintf(&b, "%v %s\n", p.Pods, p.Note)
 	}
 	for _, d := range m.Delays {
-		fmt.Fprintf(&b, "%s: %d of %d changes, %g to %g (%g), error %g: %s\n", d.Name, d.N, d.Changes, d.Min, d.Max, d.Median, d.Error, d.Note)
+		fmt.Fprintf(&b, "%s: %d of %d changes, %g to %g (%g), error %g: %s\n", d.Name, d.N, d.Changes, d.Min,
+			d.Max, d.Median, d.Error, d.Note)
 	}
 	return b.String()
 }
@@ -247,11 +251,14 @@ func corpusSet(t testing.TB, lines ...string) *series.Set {
 
 func TestDisagreementsAndDetailsReachTheVerdict(t *testing.T) {
 	t.Parallel()
-	set := corpusSet(t, "state vs 0@1 20@5", "delivered w 0@1 20@9", "requests grpc 2..9 every 0.1 v1=100", "requests grpc 9..14 every 0.1 v1=80 v2=20", "step drill 3..13", "end 14")
+	set := corpusSet(t, "state vs 0@1 20@5", "delivered w 0@1 20@9", "requests grpc 2..9 every 0.1 v1=100",
+		"requests grpc 9..14 every 0.1 v1=80 v2=20", "step drill 3..13", "end 14")
 	window := series.Window{From: "drill", To: "drill"}
 	v, err := judge.Judge(recording.Header{}, judge.Prediction{Claims: []judge.Claim{
-		{ID: "weights-agree", Check: judge.WeightAgreement{RequestTarget: canary, Stored: "vs", Delivered: "w", Limits: judge.LagLimits{Deliver: time.Second, Answer: time.Second}, Window: window}},
-		{ID: "shares", Check: judge.TrafficShare{RequestTarget: canary, Weight: "w", Propagation: 200 * time.Millisecond, PropagationBasis: "measured", Window: window}},
+		{ID: "weights-agree", Check: judge.WeightAgreement{RequestTarget: canary, Stored: "vs", Delivered: "w",
+			Limits: judge.LagLimits{Deliver: time.Second, Answer: time.Second}, Window: window}},
+		{ID: "shares", Check: judge.TrafficShare{RequestTarget: canary, Weight: "w", Propagation: 200 * time.Millisecond,
+			PropagationBasis: "measured", Window: window}},
 	}}, set, judge.Gate{})
 	if err != nil {
 		t.Fatal(err)
@@ -268,12 +275,14 @@ func TestDisagreementsAndDetailsReachTheVerdict(t *testing.T) {
 func TestPredictionsOfTrafficReadWell(t *testing.T) {
 	t.Parallel()
 	for want, c := range map[string]judge.Check{
-		"v2 in proportion to w, at 99.9 %":          judge.TrafficShare{RequestTarget: canary, Weight: "w", Propagation: 500 * time.Millisecond, PropagationBasis: "measured"},
-		"0 failed":                                  judge.NoFailures("grpc", series.Window{}),
-		"0 failed of reset, refused":                judge.NoFailures("grpc", series.Window{}, recording.Reset, recording.Refused),
-		"at least 5 answered by v2":                 judge.Requests{Client: "grpc", Count: judge.RequestsServed, Versions: []string{"v2"}, Min: 5, Max: judge.Unlimited},
-		"at most 5 failed":                          judge.Requests{Client: "grpc", Count: judge.RequestsFailed, Max: 5},
-		"2 to 5 due":                                judge.Requests{Client: "grpc", Count: judge.RequestsDue, Min: 2, Max: 5},
+		"v2 in proportion to w, at 99.9 %": judge.TrafficShare{RequestTarget: canary, Weight: "w",
+			Propagation: 500 * time.Millisecond, PropagationBasis: "measured"},
+		"0 failed":                   judge.NoFailures("grpc", series.Window{}),
+		"0 failed of reset, refused": judge.NoFailures("grpc", series.Window{}, recording.Reset, recording.Refused),
+		"at least 5 answered by v2": judge.Requests{Client: "grpc", Count: judge.RequestsServed,
+			Versions: []string{"v2"}, Min: 5, Max: judge.Unlimited},
+		"at most 5 failed": judge.Requests{Client: "grpc", Count: judge.RequestsFailed, Max: 5},
+		"2 to 5 due":       judge.Requests{Client: "grpc", Count: judge.RequestsDue, Min: 2, Max: 5},
 		"each change of a reaches b within 1.000 s": judge.Propagated{From: "a", To: "b", Within: time.Second},
 		"agree, but for 0.500 s (writing), 1.000 s (delivery) and 2.000 s (answers), or explained": judge.WeightAgreement{
 			Limits: judge.LagLimits{Write: 500 * time.Millisecond, Deliver: time.Second, Answer: 2 * time.Second}},

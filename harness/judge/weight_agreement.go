@@ -184,7 +184,8 @@ func disagreementCount(n int) string {
 }
 
 // comparePair records each period in which series a and b differ for longer than limit.
-func (w *agreementEvaluator) comparePair(a, b, between string, limit time.Duration, cause func(series.Interval, []series.JointState) string) error {
+func (w *agreementEvaluator) comparePair(a, b, between string, limit time.Duration, cause func(series.Interval,
+	[]series.JointState) string) error {
 	if a == "" || b == "" {
 		return nil
 	}
@@ -212,8 +213,9 @@ func (w *agreementEvaluator) comparePair(a, b, between string, limit time.Durati
 func (w *agreementEvaluator) add(between string, at series.Interval, cause string, answered *ShareEstimate) {
 	w.out = append(w.out, Disagreement{
 		Between: between, FromSec: round(at.From), ForSec: round(at.To - at.From), Ongoing: at.To >= w.in.To,
-		Status: w.weightAt(w.Status, at.From), Stored: w.weightAt(w.Stored, at.From), Delivered: w.weightAt(w.Delivered, at.From), Intended: w.weightAt(w.Intended, at.From),
-		Served: answered, Cause: cause, Explained: cause != Unexplained, at: at,
+		Status: w.weightAt(w.Status, at.From), Stored: w.weightAt(w.Stored, at.From), Delivered: w.weightAt(w.Delivered, at.From),
+		Intended: w.weightAt(w.Intended, at.From),
+		Served:   answered, Cause: cause, Explained: cause != Unexplained, at: at,
 	})
 }
 

@@ -34,7 +34,8 @@ var clusterScoped = []string{"Namespace", "PriorityClass", "ClusterAnalysisTempl
 var unneededKinds = []string{
 	"ConfigMap", "Secret", "StatefulSet", "DaemonSet", "Job", "CronJob", "NetworkPolicy", "Role", "RoleBinding", "ClusterRole",
 	"ClusterRoleBinding", "PersistentVolumeClaim", "StorageClass", "LimitRange", "ResourceQuota", "ServiceMonitor", "PodMonitor",
-	"PrometheusRule", "ScaledObject", "ExternalSecret", "SealedSecret", "Kustomization", "Application", "AppProject", "Gateway", "Certificate",
+	"PrometheusRule", "ScaledObject", "ExternalSecret", "SealedSecret", "Kustomization", "Application",
+	"AppProject", "Gateway", "Certificate",
 }
 
 // isLoadedKind reports whether Reckon creates objects of o's kind on its cluster.
@@ -78,7 +79,8 @@ func (f *Set) classify(all []Object, namespace string) {
 		case slices.Contains(unneededKinds, o.GetKind()):
 			f.LeftOut = append(f.LeftOut, Remark{o.Location(), o.String() + ": not needed, pods are simulated"})
 		case o.GroupVersionKind().Group == argo && strings.EqualFold(strings.Trim(o.GetKind(), ".s"), "Rollout"):
-			f.Problems = append(f.Problems, Remark{o.Location(), fmt.Sprintf("%s: there is no kind %s, did you mean Rollout?", o, o.GetKind())})
+			f.Problems = append(f.Problems,
+				Remark{o.Location(), fmt.Sprintf("%s: there is no kind %s, did you mean Rollout?", o, o.GetKind())})
 		default:
 			f.Unknown = append(f.Unknown, Remark{o.Location(), fmt.Sprintf("%s of %s: a kind that is not loaded", o, o.GetAPIVersion())})
 		}
@@ -119,7 +121,8 @@ func normalize(o *Object, namespace string) {
 	o.Exported = o.Exported || o.GetUID() != ""
 	delete(o.Object, "status")
 	metadata, _ := o.Object["metadata"].(map[string]any)
-	for _, field := range []string{"resourceVersion", "uid", "creationTimestamp", "generation", "managedFields", "selfLink", "ownerReferences", "finalizers"} {
+	for _, field := range []string{"resourceVersion", "uid", "creationTimestamp", "generation", "managedFields",
+		"selfLink", "ownerReferences", "finalizers"} {
 		delete(metadata, field)
 	}
 	annotations, _ := metadata["annotations"].(map[string]any)
@@ -150,7 +153,8 @@ func (f *Set) resolveReferences() {
 	}
 	workloads := []string{"Deployment", "ReplicaSet", "PodTemplate"}
 	f.Dependencies = slices.DeleteFunc(f.Dependencies, func(o Object) bool {
-		unwanted := slices.Contains(workloads, o.GetKind()) && !wanted[o.String()] || o.GetKind() == "HorizontalPodAutoscaler" && targetKind(o) != "Rollout"
+		unwanted := slices.Contains(workloads, o.GetKind()) && !wanted[o.String()] ||
+			o.GetKind() == "HorizontalPodAutoscaler" && targetKind(o) != "Rollout"
 		if unwanted {
 			f.LeftOut = append(f.LeftOut, Remark{o.Location(), o.String() + ": no Rollout needs it"})
 		}

@@ -115,7 +115,8 @@ func unknownFields(value any, t reflect.Type, path []string) []FieldWarning {
 				out = append(out, unknownFields(below, fieldType, append(path, name))...)
 			} else if !strings.HasPrefix(name, "$") { // a directive of a strategic merge patch
 				field := yamlpos.JoinPath(append(path, name))
-				out = append(out, FieldWarning{field, "unknown field " + field + " is ignored" + suggest.Hint(name, slices.Sorted(maps.Keys(fields)))})
+				out = append(out, FieldWarning{field, "unknown field " + field + " is ignored" +
+					suggest.Hint(name, slices.Sorted(maps.Keys(fields)))})
 			}
 		}
 		slices.SortFunc(out, func(a, b FieldWarning) int { return strings.Compare(a.Field, b.Field) })

@@ -21,8 +21,9 @@ func TestFieldWarnings(t *testing.T) {
 		text string
 		want []string
 	}{
-		"valid":    {rollout + "---\n" + hpa + "---\n" + scaledByKeda, nil},
-		"misspelt": {rollout + "  replica: 20\n", []string{"f:8: " + cart + `unknown field spec.replica is ignored, did you mean "replicas"?`}},
+		"valid": {rollout + "---\n" + hpa + "---\n" + scaledByKeda, nil},
+		"misspelt": {rollout + "  replica: 20\n",
+			[]string{"f:8: " + cart + `unknown field spec.replica is ignored, did you mean "replicas"?`}},
 		"wrong case in a list": {
 			strings.Replace(rollout, "pause: {}", "pause: {Duration: 1}", 1),
 			[]string{"f:6: " + cart + `unknown field spec.strategy.canary.steps[1].pause.Duration is ignored, did you mean "duration"?`},
@@ -31,10 +32,12 @@ func TestFieldWarnings(t *testing.T) {
 			strings.Replace(scaledByKeda, "maxReplicaCount", "maxReplicas", 1),
 			[]string{`f:6: ScaledObject shop/cart: unknown field spec.maxReplicas is ignored, did you mean "maxReplicaCount"?`},
 		},
-		"duplicate":         {rollout + "  replicas: 20\n  replicas: 1\n", []string{"f:9: " + cart + "field spec.replicas" + twice}},
-		"duplicate in JSON": {strings.Replace(asJSON("cart"), `"spec":{`, `"spec":{"replicas":20,"replicas":1,`, 1), []string{"f:1: " + cart + "field spec.replicas" + twice}},
+		"duplicate": {rollout + "  replicas: 20\n  replicas: 1\n", []string{"f:9: " + cart + "field spec.replicas" + twice}},
+		"duplicate in JSON": {strings.Replace(asJSON("cart"), `"spec":{`, `"spec":{"replicas":20,"replicas":1,`, 1),
+			[]string{"f:1: " + cart + "field spec.replicas" + twice}},
 		"duplicate in a List": {
-			"apiVersion: v1\nkind: List\nitems:\n- " + asJSON("till") + "\n- " + strings.ReplaceAll(rollout+"  replicas: 20\n  replicas: 1", "\n", "\n  "),
+			"apiVersion: v1\nkind: List\nitems:\n- " + asJSON("till") + "\n- " +
+				strings.ReplaceAll(rollout+"  replicas: 20\n  replicas: 1", "\n", "\n  "),
 			[]string{"f:13: " + cart + "field spec.replicas" + twice},
 		},
 		"same value twice":     {rollout + "  replicas: 2\n  replicas: 2\n", nil},
@@ -52,21 +55,25 @@ func TestReview(t *testing.T) {
 	t.Parallel()
 	padding := strings.Repeat("x", int(maxDocumentSize))
 	for name, c := range map[string]struct{ neighbour, note, err string }{
-		"valid":                {neighbour: hpa},
-		"not a manifest":       {neighbour: "replicas: 3\n"},
-		"large lock file":      {neighbour: "packages: " + padding + "\n"},
-		"kustomization":        {neighbour: "resources: [a.yaml]\n", note: "b.yaml:1: is a kustomization"},
-		"two autoscalers":      {neighbour: hpa + "---\n" + hpa, note: "b.yaml:8: HorizontalPodAutoscaler shop/cart was read from b.yaml:1 already"},
-		"syntax error":         {neighbour: hpa + "\tminReplicas: 2\n", err: "b.yaml:7: yaml: "},
-		"no kind":              {neighbour: strings.Replace(hpa, "kind: Hor", "knid: Hor", 1), err: "b.yaml:1: has metadata and a spec, but not both"},
-		"misspelt kind":        {neighbour: strings.Replace(hpa, "Autoscaler", "AutoScaler", 1), err: `b.yaml:2: unknown kind "HorizontalPodAutoScaler"`},
+		"valid":           {neighbour: hpa},
+		"not a manifest":  {neighbour: "replicas: 3\n"},
+		"large lock file": {neighbour: "packages: " + padding + "\n"},
+		"kustomization":   {neighbour: "resources: [a.yaml]\n", note: "b.yaml:1: is a kustomization"},
+		"two autoscalers": {neighbour: hpa + "---\n" + hpa,
+			note: "b.yaml:8: HorizontalPodAutoscaler shop/cart was read from b.yaml:1 already"},
+		"syntax error": {neighbour: hpa + "\tminReplicas: 2\n", err: "b.yaml:7: yaml: "},
+		"no kind":      {neighbour: strings.Replace(hpa, "kind: Hor", "knid: Hor", 1), err: "b.yaml:1: has metadata and a spec, but not both"},
+		"misspelt kind": {neighbour: strings.Replace(hpa, "Autoscaler", "AutoScaler", 1),
+			err: `b.yaml:2: unknown kind "HorizontalPodAutoScaler"`},
 		"misspelt group":       {neighbour: strings.Replace(hpa, "autoscaling", "autoscalling", 1), err: "expected the group autoscaling"},
 		"another kind of KEDA": {neighbour: strings.Replace(scaledByKeda, "ScaledObject", "ScaledJob", 1)},
-		"quoted number":        {neighbour: strings.Replace(scaledByKeda, "20", `"20"`, 1), err: `b.yaml:6: ScaledObject shop/cart: spec.maxReplicaCount is "20", expected an integer`},
-		"large document":       {neighbour: hpa + "  x: " + padding + "\n", err: "b.yaml:1: the document is larger than the limit of 4 MiB"},
+		"quoted number": {neighbour: strings.Replace(scaledByKeda, "20", `"20"`, 1),
+			err: `b.yaml:6: ScaledObject shop/cart: spec.maxReplicaCount is "20", expected an integer`},
+		"large document": {neighbour: hpa + "  x: " + padding + "\n", err: "b.yaml:1: the document is larger than the limit of 4 MiB"},
 		"error in a large List": {
-			neighbour: "apiVersion: v1\nkind: List\nitems:\n- a: " + padding[:len(padding)/2] + "\n- a: " + padding[:len(padding)/2] + "\n- a: 1\n  b: c: d\n",
-			err:       "b.yaml:7: yaml: mapping values",
+			neighbour: "apiVersion: v1\nkind: List\nitems:\n- a: " + padding[:len(padding)/2] + "\n- a: " +
+				padding[:len(padding)/2] + "\n- a: 1\n  b: c: d\n",
+			err: "b.yaml:7: yaml: mapping values",
 		},
 	} {
 		f, err := read(t, map[string]string{"a.yaml": rollout, "b.yaml": c.neighbour})
@@ -84,7 +91,8 @@ func TestReview(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	for _, seed := range []string{rollout + "  replicas: 1\n  replicas: 2\n", hpa, scaledByKeda, asJSON("cart"), "kind: List\nitems:\n- " + asJSON("cart")} {
+	for _, seed := range []string{rollout + "  replicas: 1\n  replicas: 2\n", hpa, scaledByKeda, asJSON("cart"),
+		"kind: List\nitems:\n- " + asJSON("cart")} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

@@ -183,7 +183,8 @@ func (c chart) summarizeProblems(files []*file) {
 	}
 	if count > 0 {
 		last := files[len(files)-1]
-		last.Problems = append(last.Problems, Remark{path.Join(c.dir, chartFile), fmt.Sprintf("%s (unread as they stand: %d of its documents)", isChart, count)})
+		last.Problems = append(last.Problems,
+			Remark{path.Join(c.dir, chartFile), fmt.Sprintf("%s (unread as they stand: %d of its documents)", isChart, count)})
 	}
 }
 

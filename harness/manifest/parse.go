@@ -31,7 +31,8 @@ func splitDocuments(text []byte) []document {
 	begin, current := 0, document{line: 1}
 	for at, line := 0, 1; at < len(text); line++ {
 		next := at + len(firstLine(text[at:]))
-		if marker := text[at:next]; len(marker) >= 3 && (string(marker[:3]) == "---" || string(marker[:3]) == "...") && (len(marker) == 3 || isSpace(marker[3])) {
+		if marker := text[at:next]; len(marker) >= 3 && (string(marker[:3]) == "---" || string(marker[:3]) == "...") &&
+			(len(marker) == 3 || isSpace(marker[3])) {
 			current.text = text[begin:at]
 			out = append(out, current)
 			begin, current = at+3, document{line: line}
@@ -100,7 +101,8 @@ func topLevelKey(line []byte) string {
 var bulkyKinds = []string{"CustomResourceDefinition", "ConfigMap", "Secret", "PrometheusRule"}
 
 // behaviourKinds affect how a workload behaves. For other kinds the name is enough.
-var behaviourKinds = []string{"Rollout", "Deployment", "StatefulSet", "PodDisruptionBudget", "ReplicaSet", "PodTemplate", "HorizontalPodAutoscaler", "ScaledObject", "Application", "ApplicationSet"}
+var behaviourKinds = []string{"Rollout", "Deployment", "StatefulSet", "PodDisruptionBudget", "ReplicaSet",
+	"PodTemplate", "HorizontalPodAutoscaler", "ScaledObject", "Application", "ApplicationSet"}
 
 // kindOf returns the value of a "kind:" line if it is a plain word, or "".
 func kindOf(line []byte) string {
@@ -131,7 +133,8 @@ func (d document) headerOnly(namesOnly bool) document {
 			head = append(head, line...)
 		}
 	}
-	if slices.Contains(bulkyKinds, kind) || namesOnly && kind != "" && !slices.Contains(behaviourKinds, kind) && !strings.HasSuffix(kind, "List") {
+	if slices.Contains(bulkyKinds, kind) ||
+		namesOnly && kind != "" && !slices.Contains(behaviourKinds, kind) && !strings.HasSuffix(kind, "List") {
 		return document{d.line, head}
 	}
 	return d

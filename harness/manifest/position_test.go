@@ -66,7 +66,8 @@ func TestObjectsAreMatchedByRendering(t *testing.T) {
 	service := "---\napiVersion: v1\nkind: Service\nmetadata: {name: web, namespace: shop}\n---\n"
 	all := &Parsed{}
 	for rendering, text := range map[string]string{
-		"prod": routed + service + fmt.Sprintf(scaler, "cart", 360, "cart"), "stage": routed + service + fmt.Sprintf(scaler, "cart", 1, "cart"), "dev": routed, "": fmt.Sprintf(scaler, "other", 9, "other"),
+		"prod": routed + service + fmt.Sprintf(scaler, "cart", 360, "cart"), "stage": routed + service +
+			fmt.Sprintf(scaler, "cart", 1, "cart"), "dev": routed, "": fmt.Sprintf(scaler, "other", 9, "other"),
 	} {
 		for _, o := range Parse("x", []byte(text)).Objects {
 			o.Rendering = rendering

@@ -49,7 +49,8 @@ func Review(problems []Remark) (notes []string, err error) {
 }
 
 // companionGroups are the API groups of the kinds that change a prediction about a workload.
-var companionGroups = map[string]string{"HorizontalPodAutoscaler": "autoscaling", "ScaledObject": "keda.sh", "PodDisruptionBudget": "policy"}
+var companionGroups = map[string]string{"HorizontalPodAutoscaler": "autoscaling", "ScaledObject": "keda.sh",
+	"PodDisruptionBudget": "policy"}
 
 // IsCompanion reports whether an object is an autoscaler or a PodDisruptionBudget.
 func IsCompanion(o Object) bool {

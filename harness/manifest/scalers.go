@@ -35,7 +35,8 @@ func ScalerOf(o Object) (Scaler, bool) {
 	}
 	spec := MapAt(o.Object, "spec")
 	from.MinField, from.MaxField = "spec."+least, "spec."+most
-	from.Target = Reference{Kind: cmp.Or(targetKind(o), "Deployment"), Namespace: o.GetNamespace(), Name: StringAt(spec, "scaleTargetRef", "name")}
+	from.Target = Reference{Kind: cmp.Or(targetKind(o), "Deployment"), Namespace: o.GetNamespace(),
+		Name: StringAt(spec, "scaleTargetRef", "name")}
 	if n, ok := spec[least].(int64); ok {
 		from.Min = int(n)
 	}
@@ -63,7 +64,9 @@ func (f *Set) sameEnvironment(o, w Object) bool {
 		return o.Rendering == w.Rendering
 	}
 	near := commonPrefixLength(o.File, w.File)
-	return o.File == w.File || !slices.ContainsFunc(f.filesByName[w.String()], func(file string) bool { return commonPrefixLength(o.File, file) > near })
+	return o.File == w.File || !slices.ContainsFunc(f.filesByName[w.String()], func(file string) bool {
+		return commonPrefixLength(o.File, file) > near
+	})
 }
 
 // Resolve returns the object of a kind and name that a Rollout refers to, or nil. Among several it

@@ -186,7 +186,8 @@ func (found *Parsed) Group(namespace string) (*Set, error) {
 }
 
 func (f *Set) noRollout() error {
-	return fmt.Errorf("the fleet has no Rollout: expected manifests of kind Rollout, below a directory in files that end with %s%s", strings.Join(extensions, ", "), f.firstProblem())
+	return fmt.Errorf("the fleet has no Rollout: expected manifests of kind Rollout, below a directory in files that end with %s%s",
+		strings.Join(extensions, ", "), f.firstProblem())
 }
 
 // groupWithDigest is Group for callers that need at least one Rollout and the digest.

@@ -66,7 +66,8 @@ func texts(remarks []Remark) []string {
 func TestDocumentsAreRead(t *testing.T) {
 	t.Parallel()
 	f, err := read(t, map[string]string{
-		"b/cart.yaml":    "# Source: cart\n---\n\n# a comment\n" + rollout + "---\napiVersion: v1\nkind: Service\nmetadata: {name: cart}\n--- # the end\n# nothing\n",
+		"b/cart.yaml": "# Source: cart\n---\n\n# a comment\n" + rollout +
+			"---\napiVersion: v1\nkind: Service\nmetadata: {name: cart}\n--- # the end\n# nothing\n",
 		"a.json":         `{"apiVersion":"v1","kind":"List","items":[{"apiVersion":"argoproj.io/v1alpha1","kind":"Rollout","metadata":{"name":"one","uid":"x"},"status":{"phase":"Healthy"}}]}`,
 		"notes.txt":      "kind: Rollout",
 		".git/hook.yaml": rollout,
@@ -78,7 +79,8 @@ func TestDocumentsAreRead(t *testing.T) {
 	for _, o := range slices.Concat(f.Rollouts, f.Dependencies) {
 		got = append(got, o.String()+" "+o.Location())
 	}
-	if want := []string{"Rollout drill/one a.json:1", "Rollout shop/cart b/cart.yaml:5", "Service drill/cart b/cart.yaml:13"}; !slices.Equal(got, want) {
+	if want := []string{"Rollout drill/one a.json:1", "Rollout shop/cart b/cart.yaml:5",
+		"Service drill/cart b/cart.yaml:13"}; !slices.Equal(got, want) {
 		t.Errorf("read %q, want %q", got, want)
 	}
 	one := f.Rollouts[0]
@@ -129,13 +131,16 @@ func TestWhatIsNotLoadedIsListedWithItsLine(t *testing.T) {
 func TestWithoutARolloutThereIsNoFleet(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ text, want string }{
-		"nothing":       {"", "the fleet has no Rollout"},
-		"other kinds":   {"apiVersion: v1\nkind: Service\nmetadata: {name: x}\n", "the fleet has no Rollout"},
-		"no YAML":       {"a: [\n", "the first is x.yaml:"},
-		"a table":       {"NAMESPACE   NAME   DESIRED\nshop        cart   3\n", "add -o yaml"},
-		"of Markdown":   {"```yaml\n" + rollout + "```\n", "x.yaml:1: yaml: found character that cannot start any token; the line belongs to a Markdown page, not to the file"},
-		"JSON's remark": {"// exported\n{\n  \"kind\": \"List\"\n}\n", "x.yaml:1: yaml: mapping values are not allowed in this context; a comment begins with #"},
-		"a web page's":  {"apiVersion:\u00a0v1\nkind: List\n", "x.yaml:1: yaml: mapping values are not allowed in this context; the line has a no-break space"},
+		"nothing":     {"", "the fleet has no Rollout"},
+		"other kinds": {"apiVersion: v1\nkind: Service\nmetadata: {name: x}\n", "the fleet has no Rollout"},
+		"no YAML":     {"a: [\n", "the first is x.yaml:"},
+		"a table":     {"NAMESPACE   NAME   DESIRED\nshop        cart   3\n", "add -o yaml"},
+		"of Markdown": {"```yaml\n" + rollout + "```\n",
+			"x.yaml:1: yaml: found character that cannot start any token; the line belongs to a Markdown page, not to the file"},
+		"JSON's remark": {"// exported\n{\n  \"kind\": \"List\"\n}\n",
+			"x.yaml:1: yaml: mapping values are not allowed in this context; a comment begins with #"},
+		"a web page's": {"apiVersion:\u00a0v1\nkind: List\n",
+			"x.yaml:1: yaml: mapping values are not allowed in this context; the line has a no-break space"},
 		"small letters": {strings.Replace(rollout, "Rollout", "rollout", 1), "there is no kind rollout, did you mean Rollout?"},
 	} {
 		if _, err := read(t, map[string]string{"x.yaml": c.text}); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -190,18 +195,21 @@ func TestNoDocumentIsLost(t *testing.T) {
 		utf16le += string([]byte{byte(unit), byte(unit >> 8)})
 	}
 	for name, c := range map[string]struct{ file, text, want string }{
-		"YAML joined without a marker":    {"x.yaml", named("a") + named("b"), "a b"},
-		"Lists joined without a marker":   {"x.yaml", list("a", "b") + list("c"), "a b c"},
-		"JSON objects one after another":  {"x.json", asJSON("a") + "\n" + asJSON("b"), "a b"},
-		"JSON with comments behind it":    {"x.json", asJSON("a") + " # exported\n# by hand\n", "a"},
-		"a JSON array":                    {"x.json", "[" + asJSON("a") + "," + asJSON("b") + "]", "a b"},
-		"a server's own list":             {"x.json", `{"apiVersion":"argoproj.io/v1alpha1","kind":"RolloutList","items":[` + strings.Replace(asJSON("a"), `"kind":"Rollout",`, "", 1) + `]}`, "a"},
+		"YAML joined without a marker":   {"x.yaml", named("a") + named("b"), "a b"},
+		"Lists joined without a marker":  {"x.yaml", list("a", "b") + list("c"), "a b c"},
+		"JSON objects one after another": {"x.json", asJSON("a") + "\n" + asJSON("b"), "a b"},
+		"JSON with comments behind it":   {"x.json", asJSON("a") + " # exported\n# by hand\n", "a"},
+		"a JSON array":                   {"x.json", "[" + asJSON("a") + "," + asJSON("b") + "]", "a b"},
+		"a server's own list": {"x.json", `{"apiVersion":"argoproj.io/v1alpha1","kind":"RolloutList","items":[` +
+			strings.Replace(asJSON("a"), `"kind":"Rollout",`, "", 1) + `]}`, "a"},
 		"a marker with the document":      {"x.yaml", named("a") + "--- " + asJSON("b") + "\n...\n" + named("c"), "a b c"},
 		"old line ends":                   {"x.yaml", strings.ReplaceAll(named("a")+"---\n"+named("b"), "\n", "\r"), "a b"},
 		"Windows' line ends and its mark": {"x.yaml", "\ufeff" + strings.ReplaceAll(named("a")+"---\n"+named("b"), "\n", "\r\n"), "a b"},
 		"UTF-16":                          {"x.yaml", utf16le, "a b"},
-		"emoji as programs escape them":   {"x.json", strings.Replace(asJSON("a"), `"shop"`, `"shop","annotations":{"n":"\ud83d\ude80"}`, 1), "a"},
-		"an anchor over a List's items":   {"x.yaml", strings.Replace(strings.ReplaceAll(list("a", "b"), "{app: cart}", "*l"), "*l", "&l {app: cart}", 1), "a b"},
+		"emoji as programs escape them": {"x.json",
+			strings.Replace(asJSON("a"), `"shop"`, `"shop","annotations":{"n":"\ud83d\ude80"}`, 1), "a"},
+		"an anchor over a List's items": {"x.yaml",
+			strings.Replace(strings.ReplaceAll(list("a", "b"), "{app: cart}", "*l"), "*l", "&l {app: cart}", 1), "a b"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -219,9 +227,12 @@ func TestNoDocumentIsLost(t *testing.T) {
 // Parse keeps Rollouts whole, however their kind is quoted, and only the metadata of a Service.
 func TestParseKeepsRolloutsWhole(t *testing.T) {
 	t.Parallel()
-	for _, kind := range []string{"kind: Rollout", "kind: Rollout # a canary", `"kind": "Rollout"`, "kind: 'Rollout'", "kind:   Rollout  ", "kind: &k Rollout", "kind: !!str Rollout", "kind: >-\n  Rollout"} {
-		found := Parse("x", []byte(strings.Replace(rollout, "kind: Rollout", kind, 1)+"---\napiVersion: v1\nkind: Service\nmetadata:\n  name: cart\nspec: {ports: []}\n"))
-		if len(found.Objects) != 2 || found.Objects[0].Object["spec"] == nil || found.Objects[1].Object["spec"] != nil || found.Objects[1].GetName() != "cart" {
+	for _, kind := range []string{"kind: Rollout", "kind: Rollout # a canary", `"kind": "Rollout"`, "kind: 'Rollout'",
+		"kind:   Rollout  ", "kind: &k Rollout", "kind: !!str Rollout", "kind: >-\n  Rollout"} {
+		found := Parse("x", []byte(strings.Replace(rollout, "kind: Rollout", kind, 1)+
+			"---\napiVersion: v1\nkind: Service\nmetadata:\n  name: cart\nspec: {ports: []}\n"))
+		if len(found.Objects) != 2 || found.Objects[0].Object["spec"] == nil || found.Objects[1].Object["spec"] != nil ||
+			found.Objects[1].GetName() != "cart" {
 			t.Errorf("%s: %v, problems %v", kind, found.Objects, found.Problems)
 		}
 	}
@@ -231,17 +242,19 @@ func TestInvalidRolloutsAreMarked(t *testing.T) {
 	t.Parallel()
 	change := func(from, to string) string { return strings.Replace(rollout, from, to, 1) }
 	for name, c := range map[string]struct{ text, want string }{
-		"a patch":                  {"apiVersion: argoproj.io/v1alpha1\nkind: Rollout\nmetadata: {name: web}\nspec: {replicas: 30}\n", "neither spec.selector nor spec.workloadRef"},
-		"a Helm template":          {change("name: cart", `name: "{{ .Release.Name }}-cart"`), "it is a Helm template: render it first"},
-		"a name in colour":         {change("name: cart", `name: "\e[31mcart"`), `its name is "\x1b[31mcart"`},
-		"a text as a number":       {change("spec:", "spec:\n  replicas: three"), "spec.replicas is a string, expected int32"},
-		"a number as a text":       {change("setWeight: 20", `setWeight: "20"`), "setWeight is a string, expected int32"},
-		"two strategies":           {change("canary: {", "blueGreen: {activeService: a}, canary: {"), "both canary and blueGreen"},
-		"no strategy":              {change("canary: {steps: [{setWeight: 20}, {pause: {}}]}", ""), "neither canary nor blueGreen"},
-		"another selector":         {change("app: cart", "app: card"), "does not match the labels"},
-		"too much weight":          {change("setWeight: 20", "setWeight: 200"), "expected 0 to 100"},
-		"a missing Service":        {change("canary: {", "canary: {stableService: gone, "), "refers to Service shop/gone, which"},
-		"a missing template":       {change("canary: {", "canary: {analysis: {templates: [{templateName: t}]}, "), "refers to AnalysisTemplate shop/t, which"},
+		"a patch": {"apiVersion: argoproj.io/v1alpha1\nkind: Rollout\nmetadata: {name: web}\nspec: {replicas: 30}\n",
+			"neither spec.selector nor spec.workloadRef"},
+		"a Helm template":    {change("name: cart", `name: "{{ .Release.Name }}-cart"`), "it is a Helm template: render it first"},
+		"a name in colour":   {change("name: cart", `name: "\e[31mcart"`), `its name is "\x1b[31mcart"`},
+		"a text as a number": {change("spec:", "spec:\n  replicas: three"), "spec.replicas is a string, expected int32"},
+		"a number as a text": {change("setWeight: 20", `setWeight: "20"`), "setWeight is a string, expected int32"},
+		"two strategies":     {change("canary: {", "blueGreen: {activeService: a}, canary: {"), "both canary and blueGreen"},
+		"no strategy":        {change("canary: {steps: [{setWeight: 20}, {pause: {}}]}", ""), "neither canary nor blueGreen"},
+		"another selector":   {change("app: cart", "app: card"), "does not match the labels"},
+		"too much weight":    {change("setWeight: 20", "setWeight: 200"), "expected 0 to 100"},
+		"a missing Service":  {change("canary: {", "canary: {stableService: gone, "), "refers to Service shop/gone, which"},
+		"a missing template": {change("canary: {", "canary: {analysis: {templates: [{templateName: t}]}, "),
+			"refers to AnalysisTemplate shop/t, which"},
 		"a status of another kind": {rollout + "status: {conditions: [{lastUpdateTime: 2024/03/01 09:30}], replicas: many}\n", ""},
 		"an agent's own braces":    {change("labels: {app: cart}", `labels: {app: cart}, annotations: {a: "{{ with secret .Data }}"}`), ""},
 	} {
@@ -261,12 +274,14 @@ func TestInvalidRolloutsAreMarked(t *testing.T) {
 func TestAPatchDoesNotTakeThePlaceOfItsRollout(t *testing.T) {
 	t.Parallel()
 	f, err := read(t, map[string]string{
-		"a/patch.yaml": "apiVersion: argoproj.io/v1alpha1\nkind: Rollout\nmetadata: {name: cart, namespace: shop}\nspec: {replicas: 30}\n", "base.yaml": rollout,
+		"a/patch.yaml": "apiVersion: argoproj.io/v1alpha1\nkind: Rollout\nmetadata: {name: cart, namespace: shop}\nspec: {replicas: 30}\n",
+		"base.yaml":    rollout,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := texts(f.Problems); rollouts(f) != "cart" || len(got) != 1 || !strings.HasPrefix(got[0], "a/patch.yaml:1: Rollout shop/cart is not loaded: it has neither") {
+	if got := texts(f.Problems); rollouts(f) != "cart" || len(got) != 1 ||
+		!strings.HasPrefix(got[0], "a/patch.yaml:1: Rollout shop/cart is not loaded: it has neither") {
 		t.Errorf("read %q, problems %q", rollouts(f), got)
 	}
 }
@@ -274,7 +289,8 @@ func TestAPatchDoesNotTakeThePlaceOfItsRollout(t *testing.T) {
 func TestAVirtualServiceOfAnotherNamespaceIsFound(t *testing.T) {
 	t.Parallel()
 	routed := strings.Replace(rollout, "canary: {", "canary: {trafficRouting: {istio: {virtualService: {name: edge.mesh}}}, ", 1)
-	f, err := read(t, map[string]string{"x.yaml": routed + "---\napiVersion: networking.istio.io/v1\nkind: VirtualService\nmetadata: {name: edge, namespace: mesh}\n"})
+	f, err := read(t, map[string]string{"x.yaml": routed +
+		"---\napiVersion: networking.istio.io/v1\nkind: VirtualService\nmetadata: {name: edge, namespace: mesh}\n"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -286,9 +302,11 @@ func TestAVirtualServiceOfAnotherNamespaceIsFound(t *testing.T) {
 // Links are followed, and unreadable files are reported without hiding the others.
 func TestOneBadFileDoesNotEndTheFleet(t *testing.T) {
 	t.Parallel()
-	dir := write(t, map[string]string{"fleet/a.yaml": named("a"), "elsewhere/b.yaml": named("b"), "latin.yaml": named("c"), ".git/HEAD": ""})
+	dir := write(t, map[string]string{"fleet/a.yaml": named("a"), "elsewhere/b.yaml": named("b"),
+		"latin.yaml": named("c"), ".git/HEAD": ""})
 	for link, to := range map[string]string{
-		"fleet/linked": "../elsewhere", "fleet/round": "..", "fleet/again.yaml": "a.yaml", "fleet/broken.yaml": "gone", "fleet/nowhere": "gone",
+		"fleet/linked": "../elsewhere", "fleet/round": "..", "fleet/again.yaml": "a.yaml", "fleet/broken.yaml": "gone",
+		"fleet/nowhere": "gone",
 	} {
 		if err := os.Symlink(to, filepath.Join(dir, link)); err != nil {
 			t.Fatal(err)
@@ -337,11 +355,14 @@ func TestAnUnrenderedDirectorySaysHowToRenderIt(t *testing.T) {
 		want  string
 	}{
 		"a chart": {
-			map[string]string{"Chart.yaml": "apiVersion: v2\nname: x\n", "values.yaml": "a: b\n", "templates/r.yaml": "kind: {{ .Values.a }}\n"},
+			map[string]string{"Chart.yaml": "apiVersion: v2\nname: x\n", "values.yaml": "a: b\n",
+				"templates/r.yaml": "kind: {{ .Values.a }}\n"},
 			"of 1 that cannot be read or loaded the first is Chart.yaml: is a Helm chart: render it first, with helm template (unread as they stand: 3 of its documents)",
 		},
-		"a chart behind other files":   {map[string]string{".ci.yml": "a: b\n", "x/Chart.yaml": "name: x\n"}, "of 2 that cannot be read or loaded the first is x/Chart.yaml: is a Helm chart"},
-		"a kustomization":              {map[string]string{"kustomization.yaml": "apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization\nresources: [../base]\n"}, "kustomize build"},
+		"a chart behind other files": {map[string]string{".ci.yml": "a: b\n", "x/Chart.yaml": "name: x\n"},
+			"of 2 that cannot be read or loaded the first is x/Chart.yaml: is a Helm chart"},
+		"a kustomization": {map[string]string{"kustomization.yaml": "apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization\nresources: [../base]\n"},
+			"kustomize build"},
 		"a kustomization of few words": {map[string]string{"kustomization.yaml": "resources: [../base]\n"}, "kustomize build"},
 	} {
 		if _, err := read(t, c.files); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -361,7 +382,8 @@ func TestAChartBesideManifests(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := texts(f.Problems)
-	if rollouts(f) != "a b" || len(got) != 2 || !strings.HasPrefix(got[0], "web/rendered/c.yaml:") || !strings.HasPrefix(got[1], "web/Chart.yaml: is a Helm chart") {
+	if rollouts(f) != "a b" || len(got) != 2 || !strings.HasPrefix(got[0], "web/rendered/c.yaml:") ||
+		!strings.HasPrefix(got[1], "web/Chart.yaml: is a Helm chart") {
 		t.Errorf("read %q, problems %q", rollouts(f), got)
 	}
 }
@@ -395,8 +417,10 @@ func TestAutoscalersAreFoundByWhatTheyScaleAndWhereTheyStand(t *testing.T) {
 	}
 	f, err := read(t, map[string]string{
 		"prod/cart.yaml": hpa(360), "stage/cart.yaml": hpa(1),
-		"pay.yaml":  named("pay") + "---\napiVersion: keda.sh/v1alpha1\nkind: ScaledObject\nmetadata: {name: pay, namespace: shop}\nspec: {scaleTargetRef: {apiVersion: argoproj.io/v1alpha1, kind: Rollout, name: pay}}\n",
-		"late.yaml": named("late") + "---\napiVersion: keda.sh/v1alpha1\nkind: ScaledObject\nmetadata: {name: late, namespace: shop}\nspec: {scaleTargetRef: {name: late}}\n",
+		"pay.yaml": named("pay") +
+			"---\napiVersion: keda.sh/v1alpha1\nkind: ScaledObject\nmetadata: {name: pay, namespace: shop}\nspec: {scaleTargetRef: {apiVersion: argoproj.io/v1alpha1, kind: Rollout, name: pay}}\n",
+		"late.yaml": named("late") +
+			"---\napiVersion: keda.sh/v1alpha1\nkind: ScaledObject\nmetadata: {name: late, namespace: shop}\nspec: {scaleTargetRef: {name: late}}\n",
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -407,7 +431,8 @@ func TestAutoscalersAreFoundByWhatTheyScaleAndWhereTheyStand(t *testing.T) {
 			got[ro.File] = fmt.Sprintf("%d to %d by %s", s.Min, s.Max, s.MaxField)
 		}
 	}
-	want := map[string]string{"prod/cart.yaml": "1 to 360 by spec.maxReplicas", "stage/cart.yaml": "1 to 1 by spec.maxReplicas", "pay.yaml": "0 to 100 by spec.maxReplicaCount"}
+	want := map[string]string{"prod/cart.yaml": "1 to 360 by spec.maxReplicas", "stage/cart.yaml": "1 to 1 by spec.maxReplicas",
+		"pay.yaml": "0 to 100 by spec.maxReplicaCount"}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}

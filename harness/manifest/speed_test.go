@@ -84,9 +84,11 @@ func BenchmarkRead(b *testing.B) {
 		name := fmt.Sprintf("s%04d", i)
 		text := strings.ReplaceAll(usual, "cart", name)
 		for _, service := range []string{name, name + "-canary"} {
-			text += "---\napiVersion: v1\nkind: Service\nmetadata:\n  name: " + service + "\nspec:\n  ports:\n  - port: 80\n  selector:\n    app: " + name + "\n"
+			text += "---\napiVersion: v1\nkind: Service\nmetadata:\n  name: " + service +
+				"\nspec:\n  ports:\n  - port: 80\n  selector:\n    app: " + name + "\n"
 		}
-		text += "---\napiVersion: networking.istio.io/v1\nkind: VirtualService\nmetadata:\n  name: " + name + "\nspec:\n  hosts:\n  - " + name + "\n"
+		text += "---\napiVersion: networking.istio.io/v1\nkind: VirtualService\nmetadata:\n  name: " + name +
+			"\nspec:\n  hosts:\n  - " + name + "\n"
 		texts[fmt.Sprintf("%02d/%s.yaml", i%100, name)] = text
 	}
 	dir := write(b, texts)

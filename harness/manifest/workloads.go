@@ -36,7 +36,8 @@ func ReadWorkloads(path, namespace string) (*Workloads, error) {
 	}
 	out := workloadsOf(found.Objects, namespace)
 	if out.Problems = append(found.Problems, out.Problems...); !slices.ContainsFunc(out.Objects, makesPods) {
-		return nil, fmt.Errorf("there is no Deployment, StatefulSet, DaemonSet, Job or CronJob%s", (&Set{Problems: out.Problems}).firstProblem())
+		return nil, fmt.Errorf("there is no Deployment, StatefulSet, DaemonSet, Job or CronJob%s",
+			(&Set{Problems: out.Problems}).firstProblem())
 	}
 	return out, nil
 }
@@ -83,7 +84,8 @@ func workloadsOf(all []Object, namespace string) *Workloads {
 		}
 		normalize(&o, namespace)
 		if first, twice := seen[o.String()]; twice {
-			out.Problems = append(out.Problems, Remark{o.Location(), fmt.Sprintf("%s was read from %s already: this one %s", o, first.Location(), notLoaded)})
+			out.Problems = append(out.Problems,
+				Remark{o.Location(), fmt.Sprintf("%s was read from %s already: this one %s", o, first.Location(), notLoaded)})
 			continue
 		}
 		seen[o.String()] = o

@@ -11,7 +11,8 @@ import (
 func TestBucketsMatchHDRHistogram(t *testing.T) {
 	t.Parallel()
 	for us, want := range map[int64]int64{
-		-5: 0, 0: 0, 1: 1, 255: 255, 256: 256, 257: 256, 258: 258, 511: 510, 512: 512, 515: 512, 1023: 1020, 1024: 1024, 1031: 1024, 1_000_000: 999_424,
+		-5: 0, 0: 0, 1: 1, 255: 255, 256: 256, 257: 256, 258: 258, 511: 510, 512: 512, 515: 512, 1023: 1020,
+		1024: 1024, 1031: 1024, 1_000_000: 999_424,
 	} {
 		if got := recording.BucketOf(us); got != want {
 			t.Errorf("%d µs lie in the bucket from %d on, want %d", us, got, want)

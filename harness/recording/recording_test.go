@@ -17,7 +17,8 @@ import (
 )
 
 var sample = []Record{
-	{T: 1, Object: &Object{Change: Listed, Resource: "pods", Namespace: "n", Name: "a", RV: 7, Body: json.RawMessage(`{"metadata":{"name":"a"},"data":{"x":"<&>,\"body\":1"}}`)}},
+	{T: 1, Object: &Object{Change: Listed, Resource: "pods", Namespace: "n", Name: "a", RV: 7,
+		Body: json.RawMessage(`{"metadata":{"name":"a"},"data":{"x":"<&>,\"body\":1"}}`)}},
 	{T: 2, Object: &Object{Change: Deleted, Resource: "pods", Name: `,"body":{}`, RV: 8, Body: json.RawMessage(`null`)}},
 	{T: 3, Step: &StepEvent{Name: "upgrade", Phase: "end", Error: "no"}},
 	{T: 4, Sample: &Sample{Series: "s", Labels: map[string]string{"a": "b"}, Value: -1.5}},
@@ -27,7 +28,8 @@ var sample = []Record{
 	{T: 8, Gap: &Gap{Resource: "pods", FromNS: 1, ToNS: 2, Lossless: true, Reason: "cut"}},
 	{T: 9, Late: &LateTick{Sampler: "s", ByNS: 3}},
 	{T: 10, Fault: &Fault{What: "istiod", Detail: "exit"}},
-	{T: 11, Connection: &Connection{Event: Closed, Proxy: "p", Replica: "istiod-0", AtNS: 10, AgeNS: 4, Code: "Unavailable", Text: `a "quoted" <text>`}},
+	{T: 11, Connection: &Connection{Event: Closed, Proxy: "p", Replica: "istiod-0", AtNS: 10, AgeNS: 4,
+		Code: "Unavailable", Text: `a "quoted" <text>`}},
 	{T: 12, Connection: &Connection{Event: ProxyStarted, Proxy: `,"body":`}},
 	{T: 13, Replica: &Replica{Name: "istiod-0", Event: ReplicaGone, AtNS: 12, How: "SIGKILL"}},
 	{T: 14, Late: &LateTick{Sampler: FleetSampler, ByNS: 3, AtNS: 13}},

@@ -38,7 +38,8 @@ func (b *chartBuilder) ages() {
 			if n == 0 {
 				continue
 			}
-			title := fmt.Sprintf("%s: %s of %s to %s", b.clock(c.At), count(n, "connection"), time.Duration(class)*width, time.Duration(class+1)*width)
+			title := fmt.Sprintf("%s: %s of %s to %s", b.clock(c.At), count(n, "connection"), time.Duration(class)*width,
+				time.Duration(class+1)*width)
 			cell := b.x.bar(c.At, min(c.At+every, b.x.in.To), title)
 			cell.Shade = round3(minShade + (1-minShade)*float64(n)/float64(upper))
 			row.Bars = append(row.Bars, cell)

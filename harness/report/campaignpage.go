@@ -71,7 +71,8 @@ func CampaignHTML(w io.Writer, c CampaignPage) error {
 		r.Course = cmp.Or(r.Course, Sparkline(r.RunData))
 		v.Repeated = v.Repeated || r.Verdict.Repetition > 1
 		v.Rows = append(v.Rows, campaignRow{
-			LinkedRun: r, Answers: badges(of), Answer: of.Plain(), Story: headline(r.Verdict), Versions: versions(r.Verdict), rank: slices.Index(predictionLabels(), of.Predicted),
+			LinkedRun: r, Answers: badges(of), Answer: of.Plain(), Story: headline(r.Verdict),
+			Versions: versions(r.Verdict), rank: slices.Index(predictionLabels(), of.Predicted),
 			RanIn: r.Verdict.Cluster.Facts[recording.RanInKey],
 		})
 		if f := fidelity(r.Verdict); !slices.Contains(v.Fidelities, f) {

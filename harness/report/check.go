@@ -61,7 +61,8 @@ func CheckText(w io.Writer, r *findings.Report, o TextOptions) error {
 func (t *textWriter) change(c *findings.ReportDiff) {
 	t.causes("NEW", c.Added)
 	for _, gone := range findings.GroupByCause(c.Resolved) {
-		t.labelled("GONE", fmt.Sprintf("%s: %s; %s: %s", count(gone.NumWorkloads(), gone.Kind()), causeTitle(gone), gone.Findings[0].When, formatViolations(gone.Findings[0])))
+		t.labelled("GONE", fmt.Sprintf("%s: %s; %s: %s", count(gone.NumWorkloads(), gone.Kind()), causeTitle(gone),
+			gone.Findings[0].When, formatViolations(gone.Findings[0])))
 		t.print("\n")
 	}
 	for _, e := range c.Edited {

@@ -53,7 +53,8 @@ func markdownCauses(b *strings.Builder, title string, found []findings.Finding) 
 		for _, f := range c.WorstPerRule() {
 			when = append(when, md(f.When+": "+formatViolations(f)))
 		}
-		markdownRow(b, fmt.Sprint(c.NumWorkloads()), md(causeTitle(c)), strings.Join(when, "<br>"), md(formatCounts(c.Locations(), maxListed)), md(formatCounts(c.Edits(), maxListed)))
+		markdownRow(b, fmt.Sprint(c.NumWorkloads()), md(causeTitle(c)), strings.Join(when, "<br>"),
+			md(formatCounts(c.Locations(), maxListed)), md(formatCounts(c.Edits(), maxListed)))
 	}
 }
 
@@ -109,7 +110,8 @@ func CheckJUnit(w io.Writer, r *findings.Report) error {
 			delete(of, f.Workload())
 		}
 	}
-	return junitSuites{Name: "reckon check", Tests: suite.Tests, Failures: suite.Failures, Errors: suite.Errors, Suites: []junitSuite{suite}}.write(w)
+	return junitSuites{Name: "reckon check", Tests: suite.Tests, Failures: suite.Failures, Errors: suite.Errors,
+		Suites: []junitSuite{suite}}.write(w)
 }
 
 // findingLines returns one line per finding.

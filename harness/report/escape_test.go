@@ -36,7 +36,8 @@ func TestEscapingLeavesOrdinaryText(t *testing.T) {
 
 func TestMarkdownHasNoMentions(t *testing.T) {
 	t.Parallel()
-	for text, want := range map[string]string{"@team": "@&#8203;team", "a (@org/b) @c": "a (@&#8203;org/b) @&#8203;c", "@@a": "@@&#8203;a"} {
+	for text, want := range map[string]string{"@team": "@&#8203;team", "a (@org/b) @c": "a (@&#8203;org/b) @&#8203;c",
+		"@@a": "@@&#8203;a"} {
 		if got := md(text); got != want {
 			t.Errorf("md(%q) = %q, want %q", text, got, want)
 		}

@@ -47,17 +47,20 @@ func (tp *recordingBuilder) object(sec float64, resource, name string, body any)
 		tp.t.Fatal(err)
 	}
 	tp.rv += 3
-	tp.fact(recording.Record{T: at9(sec), Object: &recording.Object{Change: recording.Modified, Resource: resource, Namespace: "reckon-1", Name: name, RV: tp.rv, Body: raw}})
+	tp.fact(recording.Record{T: at9(sec), Object: &recording.Object{Change: recording.Modified, Resource: resource,
+		Namespace: "reckon-1", Name: name, RV: tp.rv, Body: raw}})
 }
 
 type obj = map[string]any
 
 func (tp *recordingBuilder) weight(sec float64, canary int) {
-	tp.object(sec, virtualServices, "shop", obj{"spec": obj{"http": []obj{{"name": "primary", "route": []obj{{"weight": 100 - canary}, {"weight": canary}}}}}})
+	tp.object(sec, virtualServices, "shop",
+		obj{"spec": obj{"http": []obj{{"name": "primary", "route": []obj{{"weight": 100 - canary}, {"weight": canary}}}}}})
 }
 
 func (tp *recordingBuilder) replicaSet(sec float64, name string, size, available int) {
-	tp.object(sec, replicaSets, name, obj{"metadata": obj{"name": name}, "spec": obj{"replicas": size}, "status": obj{"availableReplicas": available}})
+	tp.object(sec, replicaSets, name,
+		obj{"metadata": obj{"name": name}, "spec": obj{"replicas": size}, "status": obj{"availableReplicas": available}})
 }
 
 func (tp *recordingBuilder) rollout(sec float64, phase, stable string) {
@@ -73,7 +76,8 @@ func (tp *recordingBuilder) step(begin, end float64, name, fault string, during 
 }
 
 func (tp *recordingBuilder) log(sec float64, format string, args ...any) {
-	tp.fact(recording.Record{T: at9(sec), Log: &recording.Log{Component: "argo-rollouts", Line: fmt.Sprintf("level=info msg=%q", fmt.Sprintf(format, args...))}})
+	tp.fact(recording.Record{T: at9(sec),
+		Log: &recording.Log{Component: "argo-rollouts", Line: fmt.Sprintf("level=info msg=%q", fmt.Sprintf(format, args...))}})
 }
 
 // run closes the recording, reads it back and judges it.
@@ -106,14 +110,17 @@ const (
 
 func header(cell string, repetition int) recording.Header {
 	return recording.Header{
-		RunID: fmt.Sprintf("20261129-212545-rollback-window-%d", repetition), Seed: 7, Drill: "rollback-window", Cell: cell, Repetition: repetition,
+		RunID: fmt.Sprintf("20261129-212545-rollback-window-%d", repetition), Seed: 7, Drill: "rollback-window",
+		Cell: cell, Repetition: repetition,
 		Scenario: "rollback-window",
 		Params:   json.RawMessage(`{"replicas":20,"minPodsPerReplicaSet":2,"routing":"virtualservice","steps":[{"setWeight":5},{"pause":{"duration":"1s"}},{"setWeight":100}]}`),
 		Guards:   map[string]float64{"overload": 1.5, "minAvailable": 0},
 		Components: []recording.Component{
-			{Name: "argo-rollouts", Version: "v1.8.2", Source: "module", Digests: map[string]string{"rollouts-controller": "sha256:5b1f0a6c0c3e2a9e7d44f7a2b9cf1f3c6d9be2f0a1b8c7d6e5f4a3b2c1d0e9f8"}},
+			{Name: "argo-rollouts", Version: "v1.8.2", Source: "module",
+				Digests: map[string]string{"rollouts-controller": "sha256:5b1f0a6c0c3e2a9e7d44f7a2b9cf1f3c6d9be2f0a1b8c7d6e5f4a3b2c1d0e9f8"}},
 			{Name: "kubernetes", Version: "v1.37.2", Source: "module", Digests: map[string]string{
-				"kube-apiserver": "sha256:0f5c1d7be2a94be6f0a37c1c1f3b0be9f6a2d3c4b5e6f7081920a1b2c3d4e5f6", "kube-controller-manager": "sha256:9a8b7c6d5e4f30211203f4e5d6c7b8a90f1e2d3c4b5a69788796a5b4c3d2e1f0"}},
+				"kube-apiserver":          "sha256:0f5c1d7be2a94be6f0a37c1c1f3b0be9f6a2d3c4b5e6f7081920a1b2c3d4e5f6",
+				"kube-controller-manager": "sha256:9a8b7c6d5e4f30211203f4e5d6c7b8a90f1e2d3c4b5a69788796a5b4c3d2e1f0"}},
 			{Name: "kwok", Version: "v0.7.0", Source: "module"},
 		},
 		Cluster: recording.Cluster{
@@ -125,12 +132,13 @@ func header(cell string, repetition int) recording.Header {
 }
 
 func replicaSetSeries(name, set string, value func(*series.View) int) series.Definition {
-	return series.Definition{Name: name, Unit: "pods", Object: &series.FromObject{Resource: replicaSets, Value: func(v *series.View) (series.Value, bool) {
-		if v.Metadata.Name != set {
-			return series.Value{}, false
-		}
-		return series.Number(float64(value(v))), true
-	}}}
+	return series.Definition{Name: name, Unit: "pods",
+		Object: &series.FromObject{Resource: replicaSets, Value: func(v *series.View) (series.Value, bool) {
+			if v.Metadata.Name != set {
+				return series.Value{}, false
+			}
+			return series.Number(float64(value(v))), true
+		}}}
 }
 
 func definitions() []series.Definition {
@@ -145,7 +153,8 @@ func definitions() []series.Definition {
 		{Name: "stable", Object: &series.FromObject{Resource: rollouts, Value: func(v *series.View) (series.Value, bool) {
 			return series.Number(map[string]float64{"v1": 1, "v2": 2}[v.Status.StableRS]), true
 		}}},
-		{Name: "overload", Unit: "×", Derive: &series.Derived{Inputs: []string{"weight", "available{v1}", "available{v2}", "stable"}, Value: overload}},
+		{Name: "overload", Unit: "×",
+			Derive: &series.Derived{Inputs: []string{"weight", "available{v1}", "available{v2}", "stable"}, Value: overload}},
 		{Name: "phase", Object: &series.FromObject{Resource: rollouts, Value: func(v *series.View) (series.Value, bool) {
 			return series.Text(v.Status.Phase), true
 		}}},
@@ -179,40 +188,58 @@ func prediction() judge.Prediction {
 	return judge.Prediction{
 		Model: "rollouts 1.8.0-1.8.2",
 		Claims: []judge.Claim{
-			{ID: "weights", Sentence: "The canary weight jumps to 100 at once and to 0 when the rollback is done, with nothing between.", Basis: source("rollout/trafficrouting.go:214"),
+			{ID: "weights", Sentence: "The canary weight jumps to 100 at once and to 0 when the rollback is done, with nothing between.",
+				Basis: source("rollout/trafficrouting.go:214"),
 				Check: judge.Sequence{Of: "weight", Want: judge.Numbers(0, 100, 0), Window: window}},
-			{ID: "sizes", Sentence: "The old ReplicaSet is scaled to minPodsPerReplicaSet first, then to full size in one step.", Basis: append(source("rollout/canary.go:117"), "utils/replicaset/canary.go:341"),
+			{ID: "sizes", Sentence: "The old ReplicaSet is scaled to minPodsPerReplicaSet first, then to full size in one step.",
+				Basis: append(source("rollout/canary.go:117"), "utils/replicaset/canary.go:341"),
 				Check: judge.Sequence{Of: "size{v1}", Want: judge.Numbers(0, 2, 20), Window: window}},
-			{ID: "v2-kept", Sentence: "The new ReplicaSet keeps its pods until the rollback is done.", Basis: source("rollout/canary.go:171"),
+			{ID: "v2-kept", Sentence: "The new ReplicaSet keeps its pods until the rollback is done.",
+				Basis: source("rollout/canary.go:171"),
 				Check: judge.Sequence{Of: "size{v2}", Want: judge.Numbers(20, 0), Window: window}},
-			{ID: "worst-moment", Sentence: "The weight is 100 while v1 has not one available pod.", Basis: source("rollout/trafficrouting.go:214"),
-				Check: judge.Extremum{Of: "weight", While: judge.Cond{Series: "available{v1}", Op: judge.Less, Value: series.Number(20)}, Want: 100,
+			{ID: "worst-moment", Sentence: "The weight is 100 while v1 has not one available pod.",
+				Basis: source("rollout/trafficrouting.go:214"),
+				Check: judge.Extremum{Of: "weight", While: judge.Cond{Series: "available{v1}", Op: judge.Less, Value: series.Number(20)},
+					Want:  100,
 					First: &judge.FirstAt{Of: "available{v1}", Want: 0, Unit: "pods of v1"}, Window: window}},
-			{ID: "duration", Sentence: "From the jump to the return of the weight it takes as long as 20 pods need.", Basis: []string{"formula: 5 s + 20 × 1 s ± 2 s"},
-				Check: judge.Within{From: judge.Cond{Series: "weight", Op: judge.Equal, Value: series.Number(100)}, To: judge.Cond{Series: "weight", Op: judge.Equal, Value: series.Number(0)},
+			{ID: "duration", Sentence: "From the jump to the return of the weight it takes as long as 20 pods need.",
+				Basis: []string{"formula: 5 s + 20 × 1 s ± 2 s"},
+				Check: judge.Within{From: judge.Cond{Series: "weight", Op: judge.Equal, Value: series.Number(100)},
+					To:  judge.Cond{Series: "weight", Op: judge.Equal, Value: series.Number(0)},
 					Min: 23 * time.Second, Max: 27 * time.Second, Window: window}},
-			{ID: "no-errors", Sentence: "The controller logs no error.", Basis: []string{"docs/features/rollback.md, section Rollback windows"},
+			{ID: "no-errors", Sentence: "The controller logs no error.",
+				Basis: []string{"docs/features/rollback.md, section Rollback windows"},
 				Check: judge.Count{Of: "errors", LivenessSeries: "events", Window: window}},
 			{ID: "quiet", Sentence: "Nothing more happens once the rollback is done.", Basis: source("rollout/controller.go:402"),
-				Check: judge.Quiet{Of: []string{"weight", "size{v1}", "size{v2}"}, For: 5 * time.Second, Window: series.Window{From: "stay quiet", To: "stay quiet"}}},
+				Check: judge.Quiet{Of: []string{"weight", "size{v1}", "size{v2}"}, For: 5 * time.Second,
+					Window: series.Window{From: "stay quiet", To: "stay quiet"}}},
 		},
 		Guards: []judge.Guard{
-			{ID: "overload", Sentence: "No pod gets more than 1.5 times the requests that it was sized for.", Basis: []string{"formula: share of requests × replicas / available pods"},
+			{ID: "overload", Sentence: "No pod gets more than 1.5 times the requests that it was sized for.",
+				Basis:  []string{"formula: share of requests × replicas / available pods"},
 				Series: "overload", Limit: 1.5, Expected: &twenty, Window: window},
-			{ID: "surge", Sentence: "The old ReplicaSet never asks for more than 25 pods.", Series: "size{v1}", Limit: 25, Expected: &twenty, Window: window},
+			{ID: "surge", Sentence: "The old ReplicaSet never asks for more than 25 pods.", Series: "size{v1}",
+				Limit: 25, Expected: &twenty, Window: window},
 		},
 		Definitions: definitions(),
 		Chart: judge.Chart{Window: window, Marks: []string{"events"}, Panels: []judge.Panel{
-			{Title: "Canary weight", Unit: "% of requests to v1", Lines: []judge.Line{{Series: "weight", Label: "weight", Predicted: []float64{0, 100, 0}}}},
-			{Title: "Available", Unit: "pods", Lines: []judge.Line{{Series: "available{v1}", Label: "v1", Predicted: upTo(20)}, {Series: "available{v2}", Label: "v2"}}},
-			{Title: "Asked for", Unit: "pods", Lines: []judge.Line{{Series: "size{v1}", Label: "v1", Predicted: []float64{0, 2, 20}}, {Series: "size{v2}", Label: "v2", Predicted: []float64{20, 0}}}},
-			{Title: "Overload", Unit: "requests per pod, as a multiple of its share", Lines: []judge.Line{{Series: "overload", Label: "overload"}}},
+			{Title: "Canary weight", Unit: "% of requests to v1",
+				Lines: []judge.Line{{Series: "weight", Label: "weight", Predicted: []float64{0, 100, 0}}}},
+			{Title: "Available", Unit: "pods",
+				Lines: []judge.Line{{Series: "available{v1}", Label: "v1", Predicted: upTo(20)}, {Series: "available{v2}", Label: "v2"}}},
+			{Title: "Asked for", Unit: "pods",
+				Lines: []judge.Line{{Series: "size{v1}", Label: "v1", Predicted: []float64{0, 2, 20}},
+					{Series: "size{v2}", Label: "v2", Predicted: []float64{20, 0}}}},
+			{Title: "Overload", Unit: "requests per pod, as a multiple of its share",
+				Lines: []judge.Line{{Series: "overload", Label: "overload"}}},
 			{Title: "Phase of the Rollout", Lines: []judge.Line{{Series: "phase", Label: "phase"}}},
 		}},
-		Tables: []judge.Table{{Title: "Trace of the model rollouts 1.8.0-1.8.2", Head: []string{"Reconcile", "v1 available", "weight", "size v1", "size v2", "source"}, Rows: [][]string{
-			{"1", "0", "0", "0", "20", "rollout/sync.go:61"}, {"2", "0", "100", "2", "20", "rollout/trafficrouting.go:214"},
-			{"3", "0", "100", "20", "20", "rollout/canary.go:117"}, {"4-22", "1 to 19", "100", "20", "20", "rollout/canary.go:171"}, {"23", "20", "0", "20", "0", "rollout/sync.go:233"},
-		}}},
+		Tables: []judge.Table{{Title: "Trace of the model rollouts 1.8.0-1.8.2",
+			Head: []string{"Reconcile", "v1 available", "weight", "size v1", "size v2", "source"}, Rows: [][]string{
+				{"1", "0", "0", "0", "20", "rollout/sync.go:61"}, {"2", "0", "100", "2", "20", "rollout/trafficrouting.go:214"},
+				{"3", "0", "100", "20", "20", "rollout/canary.go:117"}, {"4-22", "1 to 19", "100", "20", "20", "rollout/canary.go:171"},
+				{"23", "20", "0", "20", "0", "rollout/sync.go:233"},
+			}}},
 		Notes: []string{"routing: virtualservice is modelled, the DestinationRule is not read"},
 	}
 }
@@ -247,7 +274,8 @@ func rollback(t testing.TB, h recording.Header, q runVariant) *recordingBuilder 
 	})
 	if q.faultAt > 0 {
 		tp.step(4.2, 0, "release one pod a second", "", func() { pods(tp, int(q.faultAt-9.08)) })
-		tp.fact(recording.Record{T: at9(q.faultAt), Fault: &recording.Fault{What: "kube-apiserver", Detail: "exited with status 2: etcdserver: mvcc: database space exceeded"}})
+		tp.fact(recording.Record{T: at9(q.faultAt),
+			Fault: &recording.Fault{What: "kube-apiserver", Detail: "exited with status 2: etcdserver: mvcc: database space exceeded"}})
 		return tp
 	}
 	tp.step(4.2, 29.2, "release one pod a second", "", func() { pods(tp, 20) })

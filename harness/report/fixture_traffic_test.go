@@ -47,7 +47,9 @@ func measuredRun(t testing.TB) RunData {
 			}
 		}
 		tp.delivered(44.2, 100)
-		tp.fact(recording.Record{T: at9(44.3), Gap: &recording.Gap{Resource: recording.DeliveredResource, FromNS: at9(39.8), ToNS: at9(44.2), Reason: "istiod closed it: max_age"}})
+		tp.fact(recording.Record{T: at9(44.3),
+			Gap: &recording.Gap{Resource: recording.DeliveredResource, FromNS: at9(39.8), ToNS: at9(44.2),
+				Reason: "istiod closed it: max_age"}})
 		tp.requests(rng, 4, 60)
 	})
 	tp.step(60, 64, "stay quiet", "", func() { tp.requests(rng, 60, 66) })
@@ -55,7 +57,8 @@ func measuredRun(t testing.TB) RunData {
 }
 
 func (tp *recordingBuilder) delivered(sec float64, weight int) {
-	tp.fact(recording.Record{T: at9(sec), Sample: &recording.Sample{Series: recording.DeliveredWeight, Labels: map[string]string{"target": "canary", "route": "primary"}, Value: float64(weight), AtNS: at9(sec)}})
+	tp.fact(recording.Record{T: at9(sec), Sample: &recording.Sample{Series: recording.DeliveredWeight,
+		Labels: map[string]string{"target": "canary", "route": "primary"}, Value: float64(weight), AtNS: at9(sec)}})
 }
 
 // servedShare returns the fraction of requests that v2 serves at a time.
@@ -91,10 +94,13 @@ func (tp *recordingBuilder) requests(rng *rand.Rand, from, to float64) {
 			canary = 0
 			tr.Answers = []recording.PodResponses{{Version: "v1", Pod: "shop-v1-a", N: 30 - tr.Failures[0].N}}
 		} else {
-			tr.Answers = []recording.PodResponses{{Version: "v1", Pod: "shop-v1-a", N: 30 - canary}, {Version: "v2", Pod: "shop-v2-b", N: canary}}
+			tr.Answers = []recording.PodResponses{{Version: "v1", Pod: "shop-v1-a", N: 30 - canary},
+				{Version: "v2", Pod: "shop-v2-b", N: canary}}
 		}
 		if sec > 24.1 && sec < 24.3 {
-			tr.Failures, tr.Answers[0].N = append(tr.Failures, recording.Failure{Cause: recording.ClientRace, Target: "canary", Text: "unknown cluster selected for RPC", N: 2}), tr.Answers[0].N-2
+			tr.Failures, tr.Answers[0].N = append(tr.Failures,
+				recording.Failure{Cause: recording.ClientRace, Target: "canary", Text: "unknown cluster selected for RPC", N: 2}),
+				tr.Answers[0].N-2
 		}
 		slow := int64(0)
 		for range 30 {
@@ -117,27 +123,37 @@ func measuredPrediction() judge.Prediction {
 	defs = append(defs, series.RequestDefinitions(gatewayClient, "v1", "v2")...)
 	missing := judge.Cond{Series: "available{v2}", Op: judge.Equal, Value: series.Number(0)}
 	chart := judge.Chart{Window: window, Panels: append(
-		judge.RequestPanels(gatewayClient, []string{"v2"}, judge.Line{Series: "weight", Label: "VirtualService"}, judge.Line{Series: "delivered", Label: "istiod"}),
-		judge.Panel{Title: "Available", Unit: "pods", Lines: []judge.Line{{Series: "available{v1}", Label: "v1"}, {Series: "available{v2}", Label: "v2"}}})}
+		judge.RequestPanels(gatewayClient, []string{"v2"}, judge.Line{Series: "weight", Label: "VirtualService"},
+			judge.Line{Series: "delivered", Label: "istiod"}),
+		judge.Panel{Title: "Available", Unit: "pods",
+			Lines: []judge.Line{{Series: "available{v1}", Label: "v1"}, {Series: "available{v2}", Label: "v2"}}})}
 	return judge.Prediction{
 		Model: "rollouts 1.8.0-1.8.2", Definitions: defs, Chart: chart,
 		Claims: []judge.Claim{
-			{ID: "shares", Sentence: "Requests are answered in proportion to the delivered weights.", Basis: []string{"docs/features/traffic-management/istio.md"},
-				Check: judge.TrafficShare{RequestTarget: aim, Weight: "delivered", Propagation: 500 * time.Millisecond, PropagationBasis: "measured: 7 to 190 ms", Window: window}},
-			{ID: "none-lost", Sentence: "No request fails.", Basis: []string{"formula: available > 0"}, Check: judge.NoFailures(gatewayClient, window)},
-			{ID: "delivery", Sentence: "Each weight is delivered within a second.", Basis: []string{"measured"}, Check: judge.Propagated{From: "weight", To: "delivered", Within: time.Second, Window: window}},
+			{ID: "shares", Sentence: "Requests are answered in proportion to the delivered weights.",
+				Basis: []string{"docs/features/traffic-management/istio.md"},
+				Check: judge.TrafficShare{RequestTarget: aim, Weight: "delivered", Propagation: 500 * time.Millisecond,
+					PropagationBasis: "measured: 7 to 190 ms", Window: window}},
+			{ID: "none-lost", Sentence: "No request fails.", Basis: []string{"formula: available > 0"},
+				Check: judge.NoFailures(gatewayClient, window)},
+			{ID: "delivery", Sentence: "Each weight is delivered within a second.", Basis: []string{"measured"},
+				Check: judge.Propagated{From: "weight", To: "delivered", Within: time.Second, Window: window}},
 			{ID: "weights-agree", Sentence: "The weights and the answers agree, or the recording says why.", Basis: []string{"measured"},
-				Check: judge.WeightAgreement{RequestTarget: aim, Stored: "weight", Delivered: "delivered", Limits: judge.LagLimits{Write: time.Second, Deliver: time.Second, Answer: time.Second}, Window: window}},
+				Check: judge.WeightAgreement{RequestTarget: aim, Stored: "weight", Delivered: "delivered",
+					Limits: judge.LagLimits{Write: time.Second, Deliver: time.Second, Answer: time.Second}, Window: window}},
 		},
 		Guards: []judge.Guard{
-			{ID: "errors", Sentence: "At most 5 % of the requests of a second fail.", Series: series.FailedShareName(gatewayClient), Limit: 5, Window: window},
-			{ID: "p99", Sentence: "Of a hundred answers one takes longer than 100 ms at most.", Series: series.P99Name(gatewayClient), Limit: 100, Window: window},
+			{ID: "errors", Sentence: "At most 5 % of the requests of a second fail.", Series: series.FailedShareName(gatewayClient),
+				Limit: 5, Window: window},
+			{ID: "p99", Sentence: "Of a hundred answers one takes longer than 100 ms at most.",
+				Series: series.P99Name(gatewayClient), Limit: 100, Window: window},
 		},
 		Measures: []judge.Measure{{
 			Title: "rollout", Client: gatewayClient, TopPods: 1,
 			Periods: []judge.Period{
 				{Name: "all of it", Window: window},
-				{Name: "while v2 has no pods", While: []judge.Cond{missing, {Series: "weight", Op: judge.Greater, Value: series.Number(0)}}, Window: window},
+				{Name: "while v2 has no pods", While: []judge.Cond{missing, {Series: "weight", Op: judge.Greater, Value: series.Number(0)}},
+					Window: window},
 				{Name: "after", Window: series.Window{From: "stay quiet", To: "stay quiet"}},
 			},
 			Delays: []judge.Delay{

@@ -74,7 +74,8 @@ func gateEnding(d gate.Decision) string {
 			worse++
 		}
 	}
-	ending := map[judge.Outcome]string{judge.Pass: ": the gate passes", judge.Fail: ": the gate fails", judge.Undecided: ": the gate is inconclusive"}[d.Outcome]
+	ending := map[judge.Outcome]string{judge.Pass: ": the gate passes", judge.Fail: ": the gate fails",
+		judge.Undecided: ": the gate is inconclusive"}[d.Outcome]
 	switch {
 	case worse > 0:
 		return fmt.Sprintf(", %d worse than before%s", worse, ending)
@@ -121,7 +122,8 @@ func gateClassCounts(d gate.Decision) string {
 		return "no cell was compared, so nothing is told"
 	}
 	var parts []string
-	for _, class := range []gate.Class{gate.UnpredictedChange, gate.GuardRegression, gate.Inconclusive, gate.PredictedChange, gate.Unchanged} {
+	for _, class := range []gate.Class{gate.UnpredictedChange, gate.GuardRegression, gate.Inconclusive,
+		gate.PredictedChange, gate.Unchanged} {
 		n := 0
 		for _, c := range d.Cells {
 			if c.Class == class {
@@ -169,7 +171,8 @@ func GateJSON(w io.Writer, d gate.Decision, exitCode int) error {
 // GateMarkdown writes a gate decision as Markdown for a pull request.
 func GateMarkdown(w io.Writer, d gate.Decision) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "# %s: %s\n\n%s.\n\n%s.\n\n", combineSummaries(gateSummaries(d)), md(gateTitle(d)), md(gateClassCounts(d)), md(gateTotals(d)))
+	fmt.Fprintf(&b, "# %s: %s\n\n%s.\n\n%s.\n\n", combineSummaries(gateSummaries(d)), md(gateTitle(d)),
+		md(gateClassCounts(d)), md(gateTotals(d)))
 	for _, note := range d.Notes {
 		fmt.Fprintf(&b, "Note: %s.\n\n", md(note))
 	}

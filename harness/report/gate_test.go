@@ -32,34 +32,44 @@ func compared() compare.Comparison {
 		}
 	}
 	held, broken := string(judge.Held), string(judge.Broken)
-	known, unknown, worse, flaky, slower, unsettled := cell("known"), cell("unknown | odd"), cell("worse"), cell("flaky"), cell("slower"), cell("unsettled")
+	known, unknown, worse, flaky, slower, unsettled := cell("known"), cell("unknown | odd"), cell("worse"),
+		cell("flaky"), cell("slower"), cell("unsettled")
 	known.Differences = []compare.Difference{{
 		Kind: compare.Claim, Of: "exposure", Sentence: "the greatest weight", Basis: compare.BasisModel, Known: true,
-		A: compare.SideResult{Observed: "1", Predicted: "1", Result: held}, B: compare.SideResult{Observed: "2", Predicted: "2", Result: held},
+		A: compare.SideResult{Observed: "1", Predicted: "1", Result: held},
+		B: compare.SideResult{Observed: "2", Predicted: "2", Result: held},
 	}}
 	unknown.Differences = []compare.Difference{{
 		Kind: compare.Claim, Of: "weights", Basis: compare.BasisModel,
-		A: compare.SideResult{Observed: "0 → 100", Predicted: "0 → 100", Result: held}, B: compare.SideResult{Observed: "0 → 50", Predicted: "0 → 100", Result: broken},
+		A: compare.SideResult{Observed: "0 → 100", Predicted: "0 → 100", Result: held},
+		B: compare.SideResult{Observed: "0 → 50", Predicted: "0 → 100", Result: broken},
 	}, {
-		Kind: compare.Transition, Of: "weight", Basis: compare.BasisRuns, A: compare.SideResult{Observed: "0 → 100"}, B: compare.SideResult{Observed: "0 → 50"},
+		Kind: compare.Transition, Of: "weight", Basis: compare.BasisRuns, A: compare.SideResult{Observed: "0 → 100"},
+		B: compare.SideResult{Observed: "0 → 50"},
 	}}
 	worse.Differences = []compare.Difference{{
 		Kind: compare.Guard, Of: "overload", Basis: compare.BasisModel, Known: true, Worse: true,
-		A: compare.SideResult{Observed: "worst 10", Predicted: "worst 10", Result: broken}, B: compare.SideResult{Observed: "worst 20", Predicted: "worst 20", Result: broken},
+		A: compare.SideResult{Observed: "worst 10", Predicted: "worst 10", Result: broken},
+		B: compare.SideResult{Observed: "worst 20", Predicted: "worst 20", Result: broken},
 	}}
-	flaky.Varies = []compare.Variation{{Side: "B", Kind: compare.Claim, Of: "weights", What: "held in 1 of 2, broken in 1 of 2", Unreliable: true, Held: &[2]compare.Fraction{{K: 2, N: 2}, {K: 1, N: 2}}}}
+	flaky.Varies = []compare.Variation{{Side: "B", Kind: compare.Claim, Of: "weights", What: "held in 1 of 2, broken in 1 of 2",
+		Unreliable: true, Held: &[2]compare.Fraction{{K: 2, N: 2}, {K: 1, N: 2}}}}
 	slower.Differences = []compare.Difference{{
-		Kind: compare.Duration, Of: "step go", Basis: compare.BasisRuns, A: compare.SideResult{Observed: "1 s"}, B: compare.SideResult{Observed: "2 s"},
+		Kind: compare.Duration, Of: "step go", Basis: compare.BasisRuns, A: compare.SideResult{Observed: "1 s"},
+		B:    compare.SideResult{Observed: "2 s"},
 		Unit: "s", Shift: &stats.Shift{N: 4, M: 4, Median: 1, Low: 0.9, High: 1.25, Bounded: true, P: 0.03},
 	}}
 	unsettled.Unsettled = []compare.Difference{{
-		Kind: compare.Order, Of: "weight = 100", Basis: compare.BasisTooFewRuns, A: compare.SideResult{Observed: "before pods = 2"}, B: compare.SideResult{Observed: "after pods = 2"},
+		Kind: compare.Order, Of: "weight = 100", Basis: compare.BasisTooFewRuns, A: compare.SideResult{Observed: "before pods = 2"},
+		B: compare.SideResult{Observed: "after pods = 2"},
 	}, {
-		Kind: compare.Duration, Of: "step stop", Basis: compare.BasisTooFewRuns, A: compare.SideResult{Observed: "1 s"}, B: compare.SideResult{Observed: "2 s"}, Unit: "s", Shift: &stats.Shift{Median: 1},
+		Kind: compare.Duration, Of: "step stop", Basis: compare.BasisTooFewRuns, A: compare.SideResult{Observed: "1 s"},
+		B: compare.SideResult{Observed: "2 s"}, Unit: "s", Shift: &stats.Shift{Median: 1},
 	}}
 	return compare.Comparison{
 		Format: compare.Format, A: "argo-rollouts v1", B: "argo-rollouts v2", Alpha: stats.Alpha, RunsNeeded: 4,
-		Cells: []compare.CellPair{known, unknown, worse, flaky, slower, unsettled, cell("same")}, OnlyA: []compare.CellID{{Cell: "gone", Provider: "embedded"}},
+		Cells: []compare.CellPair{known, unknown, worse, flaky, slower, unsettled, cell("same")},
+		OnlyA: []compare.CellID{{Cell: "gone", Provider: "embedded"}},
 	}
 }
 
@@ -69,9 +79,11 @@ func TestGatesAndComparisonsMatchTheirGoldenFiles(t *testing.T) {
 	d := gate.Decide("argo-rollouts", "v1", "v2", c, []judge.Verdict{{
 		Scenario: "upgrade-noop", Cell: "upgrade-noop", Outcome: judge.Pass,
 		Claims: []judge.ClaimResult{
-			{ID: "loaded", Status: judge.Held, Observed: "1 problem", Detail: &judge.Table{Title: "Problems of the fleet", Head: []string{"what"}, Rows: [][]string{{"a.yaml:3: no name"}}}},
+			{ID: "loaded", Status: judge.Held, Observed: "1 problem",
+				Detail: &judge.Table{Title: "Problems of the fleet", Head: []string{"what"}, Rows: [][]string{{"a.yaml:3: no name"}}}},
 			{ID: "fleet under v2", Status: judge.Held, Observed: "9 untouched, 1 redeployed", Detail: &judge.Table{
-				Title: "Rollouts, by v2: 9 untouched, 1 redeployed", Head: []string{"rollout", "what to do"}, Rows: [][]string{{"shop/cart", "schedule it"}},
+				Title: "Rollouts, by v2: 9 untouched, 1 redeployed", Head: []string{"rollout", "what to do"},
+				Rows: [][]string{{"shop/cart", "schedule it"}},
 			}},
 		},
 	}})
@@ -108,7 +120,8 @@ func TestGateAsPageAndAsJSON(t *testing.T) {
 	if err := report.GateHTML(&page, d, nil, nil); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"NOT AS PREDICTED", "UNSAFE", "argo-rollouts v1 → v2", "unknown | odd", "changed, unknown", "same: unchanged", "gone: inconclusive: there is no run of it with v2", "</html>"} {
+	for _, want := range []string{"NOT AS PREDICTED", "UNSAFE", "argo-rollouts v1 → v2", "unknown | odd",
+		"changed, unknown", "same: unchanged", "gone: inconclusive: there is no run of it with v2", "</html>"} {
 		if !strings.Contains(page.String(), want) {
 			t.Errorf("no %q on the page", want)
 		}
@@ -121,7 +134,8 @@ func TestGateAsPageAndAsJSON(t *testing.T) {
 		ExitCode int
 		Cells    []gate.CellResult
 	}
-	if err := json.Unmarshal(text.Bytes(), &got); err != nil || got.Outcome != judge.Fail || got.ExitCode != 1 || len(got.Cells) != len(d.Cells) {
+	if err := json.Unmarshal(text.Bytes(), &got); err != nil || got.Outcome != judge.Fail || got.ExitCode != 1 ||
+		len(got.Cells) != len(d.Cells) {
 		t.Errorf("%v: %+v", err, got)
 	}
 }

@@ -31,7 +31,8 @@ func lazyTemplate(name string) func() *template.Template {
 
 func pageFuncs() template.FuncMap {
 	return template.FuncMap{
-		"count": count, "number": number, "optional": optional, "secs": secs, "visible": sanitize, "soft": withSoftBreaks, "seenIn": formatObjectRefs, "unbroken": isShortNumber,
+		"count": count, "number": number, "optional": optional, "secs": secs, "visible": sanitize,
+		"soft": withSoftBreaks, "seenIn": formatObjectRefs, "unbroken": isShortNumber,
 	}
 }
 
@@ -190,7 +191,8 @@ func (p *pageView) results(r RunData) {
 	for i, g := range v.Guards {
 		p.Guards = append(p.Guards, guardView{
 			GuardResult: g, DOM: fmt.Sprintf("guard-%d", i+1), Word: guardWord(g), Class: string(g.Status),
-			Glyph: glyph(g.Status), At: instant(g.AtSec, r), Meanings: meanings[g.ID], Counted: cmp.Or(r.Prediction.Counted(g.Series), g.Sentence), Bullet: newBullet(g),
+			Glyph: glyph(g.Status), At: instant(g.AtSec, r), Meanings: meanings[g.ID],
+			Counted: cmp.Or(r.Prediction.Counted(g.Series), g.Sentence), Bullet: newBullet(g),
 		})
 	}
 }

@@ -110,14 +110,20 @@ func TestPageIsSelfContained(t *testing.T) {
 func TestPageShowsKeyResults(t *testing.T) {
 	runs := withTraffic(t)
 	for name, want := range map[string][]string{
-		"pass": {"AS PREDICTED", "UNSAFE", "BROKEN (as predicted)", "as the model predicts, and unsafe", "predicted 0 → 100 → 0: followed", "worst 20, as predicted",
-			"limit of guard overload: 1.5", "release one pod a second", "Rollout is healthy", "sha256:5b1f", "simulated by kwok", "DestinationRule is not read", "rollout/sync.go:233"},
-		"fail":         {"NOT AS PREDICTED", "departs: 1 value not predicted", "50, not predicted", "value 3 is 50 where 0 was predicted", "virtualservices.networking.istio.io/shop@"},
+		"pass": {"AS PREDICTED", "UNSAFE", "BROKEN (as predicted)", "as the model predicts, and unsafe",
+			"predicted 0 → 100 → 0: followed", "worst 20, as predicted",
+			"limit of guard overload: 1.5", "release one pod a second", "Rollout is healthy", "sha256:5b1f",
+			"simulated by kwok", "DestinationRule is not read", "rollout/sync.go:233"},
+		"fail": {"NOT AS PREDICTED", "departs: 1 value not predicted", "50, not predicted",
+			"value 3 is 50 where 0 was predicted", "virtualservices.networking.istio.io/shop@"},
 		"inconclusive": {"INCONCLUSIVE", "followed as far as was seen", "changes may be lost", "410 Gone"},
-		"measured": {"its interval", "all of it", "442: no-endpoint 440, client-race 2", "18,000", "busiest pods", "VirtualService to istiod",
-			"Three-way check", "UNEXPLAINED", "requests of that share fail: no endpoint (400 requests)", "stream from istiod was down for 4.400 s",
+		"measured": {"its interval", "all of it", "442: no-endpoint 440, client-race 2", "18,000", "busiest pods",
+			"VirtualService to istiod",
+			"Three-way check", "UNEXPLAINED", "requests of that share fail: no endpoint (400 requests)",
+			"stream from istiod was down for 4.400 s",
 			"stream from istiod cut for 4.4 s", "measured: 7 to 190 ms", "not in proportion", "client-race"},
-		"invalid": {"INVALID", "database space exceeded", "not finished", "followed until the run ended, 1 value not reached", "the chart goes to the end of the recording"},
+		"invalid": {"INVALID", "database space exceeded", "not finished", "followed until the run ended, 1 value not reached",
+			"the chart goes to the end of the recording"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			text := plainText(t, renderHTML(t, runs[name]))
@@ -180,7 +186,8 @@ func TestChartOfAnUnknownSeriesIsAnError(t *testing.T) {
 	for name, chart := range map[string]judge.Chart{
 		"line": {Panels: []judge.Panel{{Title: "p", Lines: []judge.Line{{Series: "no such"}}}}},
 		"mark": {Marks: []string{"no such"}},
-		"band": {Panels: []judge.Panel{{Title: "p", Lines: []judge.Line{{Series: "weight", Band: &judge.Band{Low: "weight", High: "no such"}}}}}},
+		"band": {Panels: []judge.Panel{{Title: "p",
+			Lines: []judge.Line{{Series: "weight", Band: &judge.Band{Low: "weight", High: "no such"}}}}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := passing(t)
@@ -197,14 +204,16 @@ func long(t testing.TB) RunData {
 	tp := newRecordingBuilder(t, header("long", 1))
 	tp.step(0, 500, "roll back", "", func() {
 		for i := range 5000 {
-			tp.fact(recording.Record{T: at9(float64(i) / 10), Sample: &recording.Sample{Series: "qps", Value: 100 + 50*math.Sin(float64(i)/40) + float64(i%7)}})
+			tp.fact(recording.Record{T: at9(float64(i) / 10),
+				Sample: &recording.Sample{Series: "qps", Value: 100 + 50*math.Sin(float64(i)/40) + float64(i%7)}})
 		}
 	})
 	return tp.run(500.5, judge.Prediction{
 		Definitions: []series.Definition{{Name: "qps", Unit: "1/s", Sample: &series.FromSample{Series: "qps"}}},
 		Guards:      []judge.Guard{{ID: "rate", Series: "qps", Limit: 140}},
 		Claims:      []judge.Claim{{ID: "steady", Check: judge.Final{Of: "qps", Want: series.Number(100)}}},
-		Chart:       judge.Chart{Marks: []string{"qps"}, Panels: []judge.Panel{{Title: "Requests", Lines: []judge.Line{{Series: "qps", Predicted: upTo(2000)}}}}},
+		Chart: judge.Chart{Marks: []string{"qps"},
+			Panels: []judge.Panel{{Title: "Requests", Lines: []judge.Line{{Series: "qps", Predicted: upTo(2000)}}}}},
 	}, judge.Gate{})
 }
 
@@ -213,11 +222,13 @@ func TestChartLegendMatchesContent(t *testing.T) {
 	if text := plainText(t, renderHTML(t, r)); !strings.Contains(text, "Pale bands") || !strings.Contains(text, "Controller events") {
 		t.Error("want bands, and events of the controller")
 	}
-	r.Prediction.Chart.Panels = []judge.Panel{{Title: "pods", Unit: "pods", Lines: []judge.Line{{Series: "available{v1}", Label: "available by the status"}}}}
+	r.Prediction.Chart.Panels = []judge.Panel{{Title: "pods", Unit: "pods",
+		Lines: []judge.Line{{Series: "available{v1}", Label: "available by the status"}}}}
 	r.Verdict.Components = nil
 	text := plainText(t, renderHTML(t, r))
 	for parts, want := range map[string]bool{
-		"Pale bands": false, "Controller events": false, "Events: argo-rollouts": true, "pods pods": false, "available by the status 20": true,
+		"Pale bands": false, "Controller events": false, "Events: argo-rollouts": true, "pods pods": false,
+		"available by the status 20": true,
 	} {
 		if strings.Contains(text, parts) != want {
 			t.Errorf("%q: want %t", parts, want)
@@ -241,7 +252,8 @@ func TestTextHasContrast(t *testing.T) {
 	if len(roots) != 3 {
 		t.Fatalf("got %d palettes, want light, dark and print", len(roots))
 	}
-	pairs := []string{"ink paper", "ink card", "ink step", "ink broken-bg", "muted paper", "muted card", "link paper", "link card", "alarm paper", "alarm card",
+	pairs := []string{"ink paper", "ink card", "ink step", "ink broken-bg", "muted paper", "muted card",
+		"link paper", "link card", "alarm paper", "alarm card",
 		"held held-bg", "broken broken-bg", "unclear unclear-bg", "invalid invalid-bg", "held card", "broken card", "unclear card",
 		"c0 paper", "c1 paper", "c2 paper", "c3 paper", "c4 paper", "c5 paper"}
 	for i, name := range []string{"light", "dark", "print"} {
@@ -309,7 +321,8 @@ func TestMeasuredLinesHaveTheirInterval(t *testing.T) {
 		}
 	}
 	texts := c.Hover.Lines[shares.Lines[2].ID].V
-	if first, last := texts[0], texts[len(texts)-1]; !regexp.MustCompile(`^0 \(0 to 1\.22\)$`).MatchString(first) || last != "100 (98.8 to 100)" {
+	if first, last := texts[0], texts[len(texts)-1]; !regexp.MustCompile(`^0 \(0 to 1\.22\)$`).MatchString(first) ||
+		last != "100 (98.8 to 100)" {
 		t.Errorf("the read-out goes from %q to %q", first, last)
 	}
 }

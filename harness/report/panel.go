@@ -257,7 +257,8 @@ func (b *chartBuilder) guardsOf(t track) []judge.Guard {
 }
 
 func (b *chartBuilder) line(out *panel, t track, y valueScale) plotLine {
-	l := plotLine{ID: len(b.out.Hover.Lines), Color: b.colorOf(t.line.Label), Dash: len(out.Lines) % dashes, Label: t.line.Label, Empty: len(t.points) == 0}
+	l := plotLine{ID: len(b.out.Hover.Lines), Color: b.colorOf(t.line.Label), Dash: len(out.Lines) % dashes,
+		Label: t.line.Label, Empty: len(t.points) == 0}
 	b.out.Hover.Lines = append(b.out.Hover.Lines, b.hoverTrack(t))
 	if len(t.line.Predicted) > 0 {
 		l.Predicted = sequence(t.line.Predicted)
@@ -278,7 +279,8 @@ func (b *chartBuilder) line(out *panel, t track, y valueScale) plotLine {
 		l.Band = b.between(t.low, t.high, y)
 	}
 	if t.line.Kind != judge.SparseArea || last.Num > 0 {
-		out.EndLabels = append(out.EndLabels, endLabel{y.y(last.Num), shorten(t.line.Label, longestLabel) + " " + t.format(last), fmt.Sprintf("c%d", l.Color)})
+		out.EndLabels = append(out.EndLabels,
+			endLabel{y.y(last.Num), shorten(t.line.Label, longestLabel) + " " + t.format(last), fmt.Sprintf("c%d", l.Color)})
 	}
 	if len(t.line.Predicted) > 0 {
 		b.out.Bands = true
@@ -461,12 +463,14 @@ func (b *chartBuilder) note(out *panel, t time.Duration, y float64, text, class 
 			textY = panelTop
 		}
 	}
-	out.Notes = append(out.Notes, note{x: x, y: textY, X: trim(x, 5) + "%", Y: px(y), TextY: px(textY), Text: text, Class: class, Left: left})
+	out.Notes = append(out.Notes, note{x: x, y: textY, X: trim(x, 5) + "%", Y: px(y), TextY: px(textY),
+		Text: text, Class: class, Left: left})
 }
 
 func (b *chartBuilder) limits(out *panel, t track, y valueScale) {
 	for _, g := range b.guardsOf(t) {
-		l := limit{Label: fmt.Sprintf("limit of guard %s: %s", g.ID, number(g.Limit)), Y: px(y.y(g.Limit)), Shown: g.Limit <= y.hi && g.Limit >= y.lo}
+		l := limit{Label: fmt.Sprintf("limit of guard %s: %s", g.ID, number(g.Limit)), Y: px(y.y(g.Limit)),
+			Shown: g.Limit <= y.hi && g.Limit >= y.lo}
 		if l.Shown {
 			l.Above = b.above(t.points, g.Limit, y)
 			out.EndLabels = append(out.EndLabels, endLabel{y.y(g.Limit), "limit " + number(g.Limit), "limit"})

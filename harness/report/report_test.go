@@ -23,16 +23,19 @@ func TestGuardLabelShowsPrediction(t *testing.T) {
 		guard judge.GuardResult
 		want  string
 	}{
-		"held":                 {judge.GuardResult{Status: judge.Held, Limit: 1.5, Worst: ptr(1)}, "HELD"},
-		"held as predicted":    {judge.GuardResult{Status: judge.Held, Limit: 1.5, Worst: ptr(1), Expected: ptr(1)}, "HELD"},
-		"predicted to break":   {judge.GuardResult{Status: judge.Held, Limit: 1.5, Worst: ptr(1), Expected: ptr(20)}, "HELD (predicted to break)"},
-		"no prediction":        {judge.GuardResult{Status: judge.Broken, Limit: 1.5, Worst: ptr(20)}, "BROKEN"},
-		"as predicted":         {judge.GuardResult{Status: judge.Broken, Limit: 1.5, Worst: ptr(20), Expected: ptr(20)}, "BROKEN (as predicted)"},
-		"equal but for digits": {judge.GuardResult{Status: judge.Broken, Limit: 1.5, Worst: ptr(6.666666666666667), Expected: ptr(20.0 / 3)}, "BROKEN (as predicted)"},
-		"worse":                {judge.GuardResult{Status: judge.Broken, Limit: 1.5, Worst: ptr(21), Expected: ptr(20)}, "BROKEN (worse than predicted)"},
-		"milder":               {judge.GuardResult{Status: judge.Broken, Limit: 1.5, Worst: ptr(2), Expected: ptr(20)}, "BROKEN (milder than predicted)"},
-		"predicted safe":       {judge.GuardResult{Status: judge.Broken, Limit: 1.5, Worst: ptr(2), Expected: ptr(1)}, "BROKEN (predicted safe)"},
-		"nothing seen":         {judge.GuardResult{Status: judge.Inconclusive, Limit: 1.5, Expected: ptr(20)}, "INCONCLUSIVE"},
+		"held":              {judge.GuardResult{Status: judge.Held, Limit: 1.5, Worst: ptr(1)}, "HELD"},
+		"held as predicted": {judge.GuardResult{Status: judge.Held, Limit: 1.5, Worst: ptr(1), Expected: ptr(1)}, "HELD"},
+		"predicted to break": {judge.GuardResult{Status: judge.Held, Limit: 1.5, Worst: ptr(1), Expected: ptr(20)},
+			"HELD (predicted to break)"},
+		"no prediction": {judge.GuardResult{Status: judge.Broken, Limit: 1.5, Worst: ptr(20)}, "BROKEN"},
+		"as predicted":  {judge.GuardResult{Status: judge.Broken, Limit: 1.5, Worst: ptr(20), Expected: ptr(20)}, "BROKEN (as predicted)"},
+		"equal but for digits": {judge.GuardResult{Status: judge.Broken, Limit: 1.5, Worst: ptr(6.666666666666667),
+			Expected: ptr(20.0 / 3)},
+			"BROKEN (as predicted)"},
+		"worse":          {judge.GuardResult{Status: judge.Broken, Limit: 1.5, Worst: ptr(21), Expected: ptr(20)}, "BROKEN (worse than predicted)"},
+		"milder":         {judge.GuardResult{Status: judge.Broken, Limit: 1.5, Worst: ptr(2), Expected: ptr(20)}, "BROKEN (milder than predicted)"},
+		"predicted safe": {judge.GuardResult{Status: judge.Broken, Limit: 1.5, Worst: ptr(2), Expected: ptr(1)}, "BROKEN (predicted safe)"},
+		"nothing seen":   {judge.GuardResult{Status: judge.Inconclusive, Limit: 1.5, Expected: ptr(20)}, "INCONCLUSIVE"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := guardWord(c.guard); got != c.want {
@@ -48,11 +51,15 @@ func TestRunSentenceForEachOutcome(t *testing.T) {
 		verdict judge.Verdict
 		want    string
 	}{
-		"pass":         {passing(t).Verdict, "All 7 claims held, and what the model predicts is unsafe: overload reached 20 against a limit of 1.5, for 19 s."},
-		"fail":         {failing(t).Verdict, "1 of 7 claims broke: weights was predicted as 0 → 100 → 0 and observed as 0 → 100 → 50 → 0; overload reached 20 against a limit of 1.5, for 19 s."},
-		"inconclusive": {inconclusive(t).Verdict, "Too little was seen to tell: claim weights: the watch of virtualservices.networking.istio.io was cut from 13.200 s to 17.900 s (410 Gone, listed anew), which could hide a change (and 2 more)."},
-		"invalid":      {invalid(t).Verdict, "The environment or the recorder failed, so the run proves nothing: kube-apiserver at 19.700 s: exited with status 2: etcdserver: mvcc: database space exceeded."},
-		"no claim":     {noClaim, "Too little was seen to tell: the prediction makes no claim."},
+		"pass": {passing(t).Verdict,
+			"All 7 claims held, and what the model predicts is unsafe: overload reached 20 against a limit of 1.5, for 19 s."},
+		"fail": {failing(t).Verdict,
+			"1 of 7 claims broke: weights was predicted as 0 → 100 → 0 and observed as 0 → 100 → 50 → 0; overload reached 20 against a limit of 1.5, for 19 s."},
+		"inconclusive": {inconclusive(t).Verdict,
+			"Too little was seen to tell: claim weights: the watch of virtualservices.networking.istio.io was cut from 13.200 s to 17.900 s (410 Gone, listed anew), which could hide a change (and 2 more)."},
+		"invalid": {invalid(t).Verdict,
+			"The environment or the recorder failed, so the run proves nothing: kube-apiserver at 19.700 s: exited with status 2: etcdserver: mvcc: database space exceeded."},
+		"no claim": {noClaim, "Too little was seen to tell: the prediction makes no claim."},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := runSentence(c.verdict); got != c.want {
@@ -71,10 +78,14 @@ func TestHeadlinePrefersUnpredictedGuard(t *testing.T) {
 		guards []judge.GuardResult
 		want   string
 	}{
-		"one foreseen": {[]judge.GuardResult{foreseen}, ", and what the model predicts is unsafe: overload reached 20 against a limit of 1, for 2 s."},
-		"two foreseen": {[]judge.GuardResult{foreseen, guard("sizes", 3, 3)}, ", and what the model predicts is unsafe: overload reached 20 against a limit of 1, for 2 s (and 1 guard more)."},
-		"the second":   {[]judge.GuardResult{foreseen, worse}, "; errors reached 35 against a limit of 1, for 2 s, although the model predicted it safe (and 1 guard more)."},
-		"the first":    {[]judge.GuardResult{worse, foreseen}, "; errors reached 35 against a limit of 1, for 2 s, although the model predicted it safe (and 1 guard more)."},
+		"one foreseen": {[]judge.GuardResult{foreseen},
+			", and what the model predicts is unsafe: overload reached 20 against a limit of 1, for 2 s."},
+		"two foreseen": {[]judge.GuardResult{foreseen, guard("sizes", 3, 3)},
+			", and what the model predicts is unsafe: overload reached 20 against a limit of 1, for 2 s (and 1 guard more)."},
+		"the second": {[]judge.GuardResult{foreseen, worse},
+			"; errors reached 35 against a limit of 1, for 2 s, although the model predicted it safe (and 1 guard more)."},
+		"the first": {[]judge.GuardResult{worse, foreseen},
+			"; errors reached 35 against a limit of 1, for 2 s, although the model predicted it safe (and 1 guard more)."},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := guardClause(judge.Verdict{Guards: c.guards}, true); got != c.want {
@@ -258,7 +269,8 @@ func TestJUnitNeverTurnsGreenSilently(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			suites := readJUnit(t, c.verdict)
 			if suites.Tests != c.tests || suites.Failures != c.failures || suites.Errors != c.errors {
-				t.Errorf("got %d tests, %d failures, %d errors; want %d, %d, %d", suites.Tests, suites.Failures, suites.Errors, c.tests, c.failures, c.errors)
+				t.Errorf("got %d tests, %d failures, %d errors; want %d, %d, %d", suites.Tests, suites.Failures,
+					suites.Errors, c.tests, c.failures, c.errors)
 			}
 			failures, errs := 0, 0
 			for _, s := range suites.Suites {
@@ -421,7 +433,8 @@ func TestEndLabelsDoNotOverlap(t *testing.T) {
 
 func TestEveryFormatShowsSourceEdits(t *testing.T) {
 	r := passing(t)
-	r.Verdict.Components = append(r.Verdict.Components, recording.Component{Name: "istiod", Version: "../fork", Base: "1.28.0", Edits: []string{"push debounce 1s"}})
+	r.Verdict.Components = append(r.Verdict.Components,
+		recording.Component{Name: "istiod", Version: "../fork", Base: "1.28.0", Edits: []string{"push debounce 1s"}})
 	for name, render := range map[string]func(*bytes.Buffer) error{
 		"text":     func(b *bytes.Buffer) error { return Text(b, []RunData{r}, TextOptions{}) },
 		"json":     func(b *bytes.Buffer) error { return JSON(b, r.Verdict) },

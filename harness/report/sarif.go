@@ -84,11 +84,13 @@ func SARIF(w io.Writer, r *findings.Report) error {
 		}
 		results = append(results, sarifResult{
 			RuleID: a.Rule, RuleIndex: rule, Level: level, Message: sarifText{sanitize(alertMessage(a))},
-			Locations:    []sarifLocation{{sarifPhysical{sarifArtifact{(&url.URL{Path: filepath.ToSlash(a.FixLocation.File)}).String()}, sarifRegion{a.FixLocation.Line}}}},
+			Locations: []sarifLocation{{sarifPhysical{sarifArtifact{(&url.URL{Path: filepath.ToSlash(a.FixLocation.File)}).String()},
+				sarifRegion{a.FixLocation.Line}}}},
 			Fingerprints: map[string]string{"reckon/v1": a.Fingerprint()},
 		})
 	}
-	return encode(w, sarifLog{"https://json.schemastore.org/sarif-2.1.0.json", "2.1.0", []sarifRun{{sarifTool{driver}, sarifInvocations(r.Caveats), results}}})
+	return encode(w, sarifLog{"https://json.schemastore.org/sarif-2.1.0.json", "2.1.0",
+		[]sarifRun{{sarifTool{driver}, sarifInvocations(r.Caveats), results}}})
 }
 
 // sarifInvocations returns caveats as notifications, which do not create alerts.

@@ -55,10 +55,13 @@ func TestSummarizeStoppedAndMispredictedRuns(t *testing.T) {
 		verdict judge.Verdict
 		story   string
 	}{
-		"STOPPED":                  {judge.Verdict{Outcome: judge.Invalid, Stopped: true, Guards: guard(judge.Held, 1, 1)}, "stopped deliberately"},
-		"STOPPED, UNSAFE":          {judge.Verdict{Outcome: judge.Invalid, Stopped: true, Guards: guard(judge.Broken, 2, 2)}, "stopped deliberately"},
-		"NOT AS PREDICTED, UNSAFE": {judge.Verdict{Outcome: judge.Pass, Guards: guard(judge.Broken, 1, 2)}, "although the model predicted it safe"},
-		"AS PREDICTED, UNSAFE":     {judge.Verdict{Outcome: judge.Pass, Guards: guard(judge.Broken, 2, 2)}, "what the model predicts is unsafe"},
+		"STOPPED": {judge.Verdict{Outcome: judge.Invalid, Stopped: true, Guards: guard(judge.Held, 1, 1)}, "stopped deliberately"},
+		"STOPPED, UNSAFE": {judge.Verdict{Outcome: judge.Invalid, Stopped: true, Guards: guard(judge.Broken, 2, 2)},
+			"stopped deliberately"},
+		"NOT AS PREDICTED, UNSAFE": {judge.Verdict{Outcome: judge.Pass, Guards: guard(judge.Broken, 1, 2)},
+			"although the model predicted it safe"},
+		"AS PREDICTED, UNSAFE": {judge.Verdict{Outcome: judge.Pass, Guards: guard(judge.Broken, 2, 2)},
+			"what the model predicts is unsafe"},
 	} {
 		if got := Summarize(c.verdict).String(); got != want || !strings.Contains(runSentence(c.verdict), c.story) {
 			t.Errorf("%s: %s, want %s: %s", got, runSentence(c.verdict), want, c.story)
@@ -84,9 +87,10 @@ func TestTotalsCountPredictionAndSafety(t *testing.T) {
 		"2 runs as predicted":                   {of: []judge.Verdict{unguarded, unguarded}},
 		"3 runs as predicted, 1 of them safe, 2 not told": {of: []judge.Verdict{unguarded, good, unguarded}},
 		"1 run invalid": {of: []judge.Verdict{run(judge.Invalid, judge.Broken)}},
-		"4 runs: 1 not as predicted, 1 inconclusive, 2 as predicted; 1 of the 4 unsafe": {of: []judge.Verdict{good, bad, run(judge.Undecided), wrong}},
-		"NOT DONE  2 of 3 runs without a verdict; 1 run as predicted, safe":             {of: []judge.Verdict{good}, missing: 2},
-		"NOT DONE  1 of 1 run without a verdict":                                        {missing: 1},
+		"4 runs: 1 not as predicted, 1 inconclusive, 2 as predicted; 1 of the 4 unsafe": {of: []judge.Verdict{good,
+			bad, run(judge.Undecided), wrong}},
+		"NOT DONE  2 of 3 runs without a verdict; 1 run as predicted, safe": {of: []judge.Verdict{good}, missing: 2},
+		"NOT DONE  1 of 1 run without a verdict":                            {missing: 1},
 	} {
 		t.Run(want, func(t *testing.T) {
 			var b strings.Builder
@@ -103,7 +107,8 @@ func TestTotalsCountPredictionAndSafety(t *testing.T) {
 // Prediction and safety must stay distinguishable, with or without colour.
 func TestSummaryLabelsHaveSeparateColors(t *testing.T) {
 	var b strings.Builder
-	if err := PrintTotals(&b, []judge.Verdict{verdictOf(judge.Pass, []judge.Status{judge.Held}, []judge.Status{judge.Broken})}, 0, TextOptions{Color: true}); err != nil {
+	if err := PrintTotals(&b, []judge.Verdict{verdictOf(judge.Pass, []judge.Status{judge.Held}, []judge.Status{judge.Broken})},
+		0, TextOptions{Color: true}); err != nil {
 		t.Fatal(err)
 	}
 	if want := "\n\x1b[1;32m1 run as predicted\x1b[0m\x1b[1;31m, unsafe\x1b[0m\n"; b.String() != want {

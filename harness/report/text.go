@@ -243,7 +243,8 @@ func (t *textWriter) guards(r RunData) {
 	if len(v.Guards) == 0 {
 		return
 	}
-	tab := &table{columns: []column{{"GUARD", true}, {"LIMIT", false}, {"PREDICTED WORST", true}, {"OBSERVED WORST", true}, {"ABOVE FOR", true}, {"RESULT", false}}}
+	tab := &table{columns: []column{{"GUARD", true}, {"LIMIT", false}, {"PREDICTED WORST", true},
+		{"OBSERVED WORST", true}, {"ABOVE FOR", true}, {"RESULT", false}}}
 	for _, g := range v.Guards {
 		tab.add(g.ID, number(g.Limit), optional(g.Expected), optional(g.Worst), secs(g.AboveSec), guardWord(g))
 	}

@@ -132,7 +132,8 @@ func podTable(m judge.MeasureResult) judge.Table {
 }
 
 func delayTable(m judge.MeasureResult) judge.Table {
-	t := judge.Table{Title: measureTitle(m, "delays"), Head: []string{"delay", "changes", "measured", "min", "median", "max", "too long by up to"}}
+	t := judge.Table{Title: measureTitle(m, "delays"),
+		Head: []string{"delay", "changes", "measured", "min", "median", "max", "too long by up to"}}
 	for _, d := range m.Delays {
 		row := []string{withNote(d.Name, d.Note), strconv.Itoa(d.Changes), strconv.Itoa(d.N)}
 		for _, s := range []float64{d.Min, d.Median, d.Max, d.Error} {

@@ -68,7 +68,9 @@ func ChangedParams(defaults, params any) []string {
 // unchanged.
 func unquoteWord(value string) string {
 	var text string
-	if json.Unmarshal([]byte(value), &text) != nil || text == "" || strings.ContainsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || r == '"' || r == '\\' }) {
+	if json.Unmarshal([]byte(value), &text) != nil || text == "" || strings.ContainsFunc(text, func(r rune) bool {
+		return unicode.IsSpace(r) || r == '"' || r == '\\'
+	}) {
 		return value
 	}
 	return text
@@ -143,7 +145,8 @@ func checkField(f reflect.StructField, v reflect.Value) error {
 		}
 	}
 	if enum := f.Tag.Get("enum"); enum != "" && !slices.Contains(strings.Split(enum, ","), v.String()) {
-		return NewFieldError(name, "%q is unknown, expected %s%s", v.String(), bounds(f), suggest.Hint(v.String(), strings.Split(enum, ",")))
+		return NewFieldError(name, "%q is unknown, expected %s%s", v.String(), bounds(f),
+			suggest.Hint(v.String(), strings.Split(enum, ",")))
 	}
 	return nil
 }

@@ -26,7 +26,8 @@ func (r RequestParams) SendsRequests(on cluster.Capabilities) bool {
 // Check rejects a Work duration so long that most requests would time out.
 func (r RequestParams) Check() error {
 	if r.Work.Std() > RequestTimeout/2 {
-		return NewFieldError("work", "expected at most %s, as a request that takes longer than %s counts as failed, got %s", RequestTimeout/2, RequestTimeout, r.Work)
+		return NewFieldError("work", "expected at most %s, as a request that takes longer than %s counts as failed, got %s",
+			RequestTimeout/2, RequestTimeout, r.Work)
 	}
 	return nil
 }

@@ -50,7 +50,8 @@ func TestDescribe(t *testing.T) {
 	if got := scenario.DescribeParams(validParams()); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v", got)
 	}
-	if got := scenario.ParamNames(validParams()); !reflect.DeepEqual(got, []string{"replicas", "ramp", "name", "list", "low", "high", "ready", "top"}) {
+	if got := scenario.ParamNames(validParams()); !reflect.DeepEqual(got,
+		[]string{"replicas", "ramp", "name", "list", "low", "high", "ready", "top"}) {
 		t.Errorf("names %q", got)
 	}
 }
@@ -238,8 +239,10 @@ func TestFindDecisiveParams(t *testing.T) {
 			`with list=["a","b"], not ["a","b","c"], the model predicts a safe 2`,
 			"with window=0, not 3, the model predicts a safe 0", "with mode=dry, not wet, the model predicts a safe 0",
 		}},
-		"safe":                {leaks{List: []string{"a"}, Ready: true, Window: 3, Mode: "wet"}, []string{"with ready=false, not true, the model predicts an unsafe 10"}},
-		"safe while unset":    {leaks{List: []string{"a", "b", "c"}, Ready: true, Mode: "wet"}, []string{"with window=3, not 0, the model predicts an unsafe 3"}},
+		"safe": {leaks{List: []string{"a"}, Ready: true, Window: 3, Mode: "wet"},
+			[]string{"with ready=false, not true, the model predicts an unsafe 10"}},
+		"safe while unset": {leaks{List: []string{"a", "b", "c"}, Ready: true, Mode: "wet"},
+			[]string{"with window=3, not 0, the model predicts an unsafe 3"}},
 		"safe for two causes": {leaks{List: []string{"a", "b", "c"}, Ready: true, Mode: "dry"}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -63,7 +63,8 @@ func (v Variant) flippedGuards(now, then []judge.Guard) []judge.DecisiveParam {
 		}
 		worst := *then[i].Expected
 		if safe := worst <= then[i].Limit; safe != (*g.Expected <= g.Limit) {
-			out = append(out, judge.DecisiveParam{Guard: g.ID, Param: v.Name, Current: v.OldValue, Alternative: v.NewValue, Worst: worst, Safe: safe})
+			out = append(out, judge.DecisiveParam{Guard: g.ID, Param: v.Name, Current: v.OldValue,
+				Alternative: v.NewValue, Worst: worst, Safe: safe})
 		}
 	}
 	return out

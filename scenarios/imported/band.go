@@ -53,7 +53,8 @@ func (b covBandCheck) Eval(set *series.Set) (judge.Finding, error) {
 		peak = max(peak, p.Value.Num)
 		if ratio := p.Value.Num / 100; f.Status == judge.Held && (ratio < in.low || ratio > in.high) {
 			f.Status, f.At = judge.Broken, &in.at
-			f.Why = fmt.Sprintf("a CoV of %.1f %% where the model has %.1f to %.1f %%: are connection age and request limit those of the time, and is each 0 a pod that ran?", p.Value.Num, 100*max(0, in.low), 100*in.high)
+			f.Why = fmt.Sprintf("a CoV of %.1f %% where the model has %.1f to %.1f %%: are connection age and request limit those of the time, and is each 0 a pod that ran?",
+				p.Value.Num, 100*max(0, in.low), 100*in.high)
 		}
 	}
 	f.Observed = fmt.Sprintf("CoV up to %.0f %% in %d readings", peak, len(bounds))
@@ -75,7 +76,8 @@ func (f *GaugeData) steadyStateBounds(set *series.Set) ([]covBound, error) {
 	var out []covBound
 	for _, i := range f.settledSamples() {
 		p, _ := connected.At(f.SampleTimes[i])
-		out = append(out, covBound{at: f.SampleTimes[i], high: maxRandomCoV(connmodel.ProxyPool{Connections: int(p.Value.Num), Replicas: f.replicasAt(i)})})
+		out = append(out, covBound{at: f.SampleTimes[i],
+			high: maxRandomCoV(connmodel.ProxyPool{Connections: int(p.Value.Num), Replicas: f.replicasAt(i)})})
 	}
 	return out, nil
 }
@@ -121,8 +123,9 @@ func (f *GaugeData) eventTimeEstimates(did func(ReplicaSpan) bool) []eventTimeEs
 
 func (f *GaugeData) plan(went, came eventTimeEstimate) connmodel.SimulationPlan {
 	out := connmodel.SimulationPlan{
-		Connections: f.First, Replicas: f.replicasAt(0), Lifetime: f.settings().Lifetime(), RequestLimit: f.settings().EffectiveRequestLimit(),
-		Start: connmodel.Equilibrium, Gap: connmodel.EnvoyGap, Readings: f.SampleTimes,
+		Connections: f.First, Replicas: f.replicasAt(0), Lifetime: f.settings().Lifetime(),
+		RequestLimit: f.settings().EffectiveRequestLimit(),
+		Start:        connmodel.Equilibrium, Gap: connmodel.EnvoyGap, Readings: f.SampleTimes,
 	}
 	for i, r := range f.Replicas {
 		ready := time.Duration(0)

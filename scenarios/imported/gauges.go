@@ -55,7 +55,8 @@ func (GaugesScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	f := in.Params.(*GaugeData)
 	out := judge.Prediction{
 		Model: connections.ModelName, Definitions: f.definitions(),
-		Notes: []string{skippedNote("lives, steady-spread, steady-rate, reconnects, outage, last-outage, all-back, guard "+connections.NoControlPlaneGuard,
+		Notes: []string{skippedNote("lives, steady-spread, steady-rate, reconnects, outage, last-outage, all-back, guard "+
+			connections.NoControlPlaneGuard,
 			fmt.Sprintf("gauges every %s show neither single connections nor proxies that have none", f.Step))},
 		Chart: judge.Chart{Panels: []judge.Panel{
 			{Title: "Connections of each replica", Unit: "connections", SeriesPrefix: series.ConnectionsToName("")},
@@ -78,9 +79,12 @@ func (GaugesScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 		connmodel.RuleHardEnd, covBandCheck{fmt.Sprintf("after %s", f.settleTime()), f.steadyStateBounds}, f.evenSkipReason())
 	if f.MaxOverMean > connections.DefaultHottestReplicaLimit {
 		id := connections.HottestReplicaGuard
-		out.Guards = []judge.Guard{{ID: id, Sentence: connections.BaseScenario{}.Guards()[id], Series: series.MaxOverMeanName, Limit: connections.DefaultHottestReplicaLimit}}
+		out.Guards = []judge.Guard{{ID: id, Sentence: connections.BaseScenario{}.Guards()[id],
+			Series: series.MaxOverMeanName, Limit: connections.DefaultHottestReplicaLimit}}
 	} else {
-		out.Notes = append(out.Notes, skippedNote("guard "+connections.HottestReplicaGuard, fmt.Sprintf("%.2f at the readings, and a peak may lie between two", f.MaxOverMean)))
+		out.Notes = append(out.Notes,
+			skippedNote("guard "+connections.HottestReplicaGuard,
+				fmt.Sprintf("%.2f at the readings, and a peak may lie between two", f.MaxOverMean)))
 	}
 	out.Notes = append(out.Notes, f.Notes...)
 	return out, nil
@@ -118,7 +122,9 @@ func (f *GaugeData) replicasAt(reading int) int {
 // changed reports whether replicas may have changed just before a sample. It is always true for the
 // first, whose history is unknown.
 func (f *GaugeData) changed(reading int) bool {
-	return f.gapBefore(reading) || slices.ContainsFunc(f.Replicas, func(r ReplicaSpan) bool { return r.From == reading || r.To == reading-1 })
+	return f.gapBefore(reading) || slices.ContainsFunc(f.Replicas, func(r ReplicaSpan) bool {
+		return r.From == reading || r.To == reading-1
+	})
 }
 
 // gapBefore reports whether more data is missing before a sample than failed scrapes explain.

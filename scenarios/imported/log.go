@@ -52,7 +52,8 @@ func (LogScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	u, version := in.Params.(*RolloutUpdate), in.Versions[scenario.ArgoRollouts]
 	out := judge.Prediction{
 		Model: "none",
-		Notes: []string{skippedNote("sizes, selectors, the router's own weight, to-nobody, missing", "a log has the Rollout's status, and no other object")},
+		Notes: []string{skippedNote("sizes, selectors, the router's own weight, to-nobody, missing",
+			"a log has the Rollout's status, and no other object")},
 		Definitions: []series.Definition{
 			sampled(WeightSeries, "%", "canary weight in the Rollout's status"),
 			sampled(AvailableSeries, "pods", "available pods beyond all those of other versions"),
@@ -69,9 +70,11 @@ func (LogScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 		u.addWeightsClaim(&out, version)
 	}
 	if u.HasLoadData {
-		out.Guards = []judge.Guard{{ID: OverloadSeries, Sentence: "load on each available canary pod stays at or below the limit", Series: OverloadSeries, Limit: runner.OverloadLimit}}
+		out.Guards = []judge.Guard{{ID: OverloadSeries, Sentence: "load on each available canary pod stays at or below the limit",
+			Series: OverloadSeries, Limit: runner.OverloadLimit}}
 	} else {
-		out.Notes = append(out.Notes, skippedNote("guard overload", "it takes weights up to the promotion, and no other version that grows meanwhile"))
+		out.Notes = append(out.Notes,
+			skippedNote("guard overload", "it takes weights up to the promotion, and no other version that grows meanwhile"))
 	}
 	out.Notes = append(out.Notes, u.String())
 	return out, nil
@@ -168,7 +171,8 @@ func (a subsequenceCheck) Eval(set *series.Set) (judge.Finding, error) {
 		observed = append(observed, int(p.Value.Num))
 		i := slices.Index(rest, int(p.Value.Num))
 		if rest = rest[i+1:]; i < 0 && f.Status == judge.Held {
-			f.Status, f.At, f.Why = judge.Broken, &p.T, fmt.Sprintf("the model does not come to %s: is the manifest that of the time?", formatWeights(observed))
+			f.Status, f.At, f.Why = judge.Broken, &p.T,
+				fmt.Sprintf("the model does not come to %s: is the manifest that of the time?", formatWeights(observed))
 		}
 	}
 	f.Observed = formatWeights(observed)

@@ -202,9 +202,11 @@ func parseStat(text string, version int) (Stat, error) {
 	if _, ok := values["nr_periods"]; !ok {
 		return Stat{}, errors.New("cpu.stat has no nr_periods: the kernel limits nothing")
 	}
-	s := Stat{Periods: values["nr_periods"], ThrottledPeriods: values["nr_throttled"], ThrottledTime: time.Duration(values["throttled_time"])}
+	s := Stat{Periods: values["nr_periods"], ThrottledPeriods: values["nr_throttled"],
+		ThrottledTime: time.Duration(values["throttled_time"])}
 	if version == 2 {
-		s.ThrottledTime, s.Usage = time.Duration(values["throttled_usec"])*time.Microsecond, time.Duration(values["usage_usec"])*time.Microsecond
+		s.ThrottledTime, s.Usage = time.Duration(values["throttled_usec"])*time.Microsecond,
+			time.Duration(values["usage_usec"])*time.Microsecond
 	}
 	return s, nil
 }

@@ -25,8 +25,10 @@ func TestParseStat(t *testing.T) {
 		version int
 		want    Stat
 	}{
-		"version 1": {"nr_periods 17\nnr_throttled 5\nthrottled_time 123456789\nnr_bursts 0\nburst_time 0\n", 1, Stat{Periods: 17, ThrottledPeriods: 5, ThrottledTime: 123456789}},
-		"version 2": {"usage_usec 2500000\nuser_usec 1\nsystem_usec 2\nnr_periods 17\nnr_throttled 5\nthrottled_usec 1200\n", 2, Stat{Periods: 17, ThrottledPeriods: 5, ThrottledTime: 1200 * time.Microsecond, Usage: 2500 * time.Millisecond}},
+		"version 1": {"nr_periods 17\nnr_throttled 5\nthrottled_time 123456789\nnr_bursts 0\nburst_time 0\n",
+			1, Stat{Periods: 17, ThrottledPeriods: 5, ThrottledTime: 123456789}},
+		"version 2": {"usage_usec 2500000\nuser_usec 1\nsystem_usec 2\nnr_periods 17\nnr_throttled 5\nthrottled_usec 1200\n",
+			2, Stat{Periods: 17, ThrottledPeriods: 5, ThrottledTime: 1200 * time.Microsecond, Usage: 2500 * time.Millisecond}},
 	} {
 		if got, err := parseStat(c.text, c.version); err != nil || got != c.want {
 			t.Errorf("%s: %+v, %v", name, got, err)

@@ -30,13 +30,19 @@ func TestParseHierarchies(t *testing.T) {
 		hasCPU         func(string) bool
 		want           hierarchies
 	}{
-		"version 1, two hierarchies beside version 2": {split, "2:cpuacct:/\n1:cpu:/low\n0::/\n", nil, hierarchies{1, [][]string{{"/sys/fs/cgroup/cpu/low"}, {"/sys/fs/cgroup/cpuacct"}}, []string{"/sys/fs/cgroup/cpu/low", "/sys/fs/cgroup/cpuacct"}}},
-		"version 1, both in one":                      {joint, "4:cpu,cpuacct:/user.slice\n", nil, hierarchies{1, [][]string{{"/sys/fs/cgroup/cpu,cpuacct/user.slice"}}, []string{"/sys/fs/cgroup/cpu,cpuacct/user.slice"}}},
-		"version 1, mounted from below":               {inContainer, "4:cpu,cpuacct:/docker/abc/x\n", nil, hierarchies{1, [][]string{{"/sys/fs/cgroup/cpu,cpuacct/x"}}, []string{"/sys/fs/cgroup/cpu,cpuacct/x"}}},
+		"version 1, two hierarchies beside version 2": {split, "2:cpuacct:/\n1:cpu:/low\n0::/\n", nil,
+			hierarchies{1, [][]string{{"/sys/fs/cgroup/cpu/low"}, {"/sys/fs/cgroup/cpuacct"}},
+				[]string{"/sys/fs/cgroup/cpu/low", "/sys/fs/cgroup/cpuacct"}}},
+		"version 1, both in one": {joint, "4:cpu,cpuacct:/user.slice\n", nil,
+			hierarchies{1, [][]string{{"/sys/fs/cgroup/cpu,cpuacct/user.slice"}}, []string{"/sys/fs/cgroup/cpu,cpuacct/user.slice"}}},
+		"version 1, mounted from below": {inContainer, "4:cpu,cpuacct:/docker/abc/x\n", nil,
+			hierarchies{1, [][]string{{"/sys/fs/cgroup/cpu,cpuacct/x"}}, []string{"/sys/fs/cgroup/cpu,cpuacct/x"}}},
 		"version 2, in the nearest group above that gives its children the controller": {
 			unified, "0::/user.slice/user-1.slice/run.scope\n", delegated("/sys/fs/cgroup", "/sys/fs/cgroup/user.slice"),
-			hierarchies{2, [][]string{{"/sys/fs/cgroup/user.slice", "/sys/fs/cgroup"}}, []string{"/sys/fs/cgroup/user.slice/user-1.slice/run.scope"}}},
-		"version 2, this process in the root": {unified, "0::/\n", delegated("/sys/fs/cgroup"), hierarchies{2, [][]string{{"/sys/fs/cgroup"}}, []string{"/sys/fs/cgroup"}}},
+			hierarchies{2, [][]string{{"/sys/fs/cgroup/user.slice", "/sys/fs/cgroup"}},
+				[]string{"/sys/fs/cgroup/user.slice/user-1.slice/run.scope"}}},
+		"version 2, this process in the root": {unified, "0::/\n", delegated("/sys/fs/cgroup"),
+			hierarchies{2, [][]string{{"/sys/fs/cgroup"}}, []string{"/sys/fs/cgroup"}}},
 	} {
 		got, err := parseHierarchies(c.mounts, c.groups, c.hasCPU)
 		if err != nil || !reflect.DeepEqual(got, c.want) {

@@ -28,7 +28,8 @@ const MaxWorkers = 7
 // CheckWorkers returns an error unless n is between 0 and MaxWorkers.
 func CheckWorkers(n int) error {
 	if n < 0 || n > MaxWorkers {
-		return fmt.Errorf("%d is no number of workers, expected 0 to %d: all nodes are containers of one machine, and each takes about 300 MB", n, MaxWorkers)
+		return fmt.Errorf("%d is no number of workers, expected 0 to %d: all nodes are containers of one machine, and each takes about 300 MB",
+			n, MaxWorkers)
 	}
 	return nil
 }

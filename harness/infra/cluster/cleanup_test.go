@@ -16,8 +16,10 @@ func TestCleanupError(t *testing.T) {
 		err  error
 		want string
 	}{
-		"a plain error becomes one":         {cause, "clean-up incomplete, left: cluster x, to be removed with `reckon clean`: docker rm: no answer"},
-		"one that knows better is kept":     {fmt.Errorf("starting: %w", inner), "starting: clean-up incomplete, left: cluster c, to be removed with `reckon cluster down c`: docker rm: no answer"},
+		"a plain error becomes one": {cause,
+			"clean-up incomplete, left: cluster x, to be removed with `reckon clean`: docker rm: no answer"},
+		"one that knows better is kept": {fmt.Errorf("starting: %w", inner),
+			"starting: clean-up incomplete, left: cluster c, to be removed with `reckon cluster down c`: docker rm: no answer"},
 		"one among other errors is kept":    {errors.Join(errors.New("interrupted"), inner), "interrupted\n" + inner.Error()},
 		"without an error nothing is left ": {nil, ""},
 	} {

@@ -63,7 +63,8 @@ func Describe(name string) (Description, error) {
 			return d, nil
 		}
 	}
-	return Description{}, fmt.Errorf("unknown provider %q%s; there are %s", name, suggest.Hint(name, Providers()), strings.Join(Providers(), ", "))
+	return Description{}, fmt.Errorf("unknown provider %q%s; there are %s", name, suggest.Hint(name, Providers()),
+		strings.Join(Providers(), ", "))
 }
 
 // UsesField reports whether the provider uses a field of a drill's spec.cluster.

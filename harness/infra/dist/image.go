@@ -35,10 +35,11 @@ func writeImage(dir, tag string, files []string) error {
 	}
 	refs := []string{toolchain.RunnerRef(tag), toolchain.RunnerRef("latest")}
 	for _, ref := range refs {
-		err := to.AppendImage(img, layout.WithPlatform(v1.Platform{OS: "linux", Architecture: runtime.GOARCH}), layout.WithAnnotations(map[string]string{
-			"org.opencontainers.image.ref.name": ref, // read by podman and skopeo
-			"io.containerd.image.name":          ref, // read by containerd and Docker's containerd image store
-		}))
+		err := to.AppendImage(img, layout.WithPlatform(v1.Platform{OS: "linux", Architecture: runtime.GOARCH}),
+			layout.WithAnnotations(map[string]string{
+				"org.opencontainers.image.ref.name": ref, // read by podman and skopeo
+				"io.containerd.image.name":          ref, // read by containerd and Docker's containerd image store
+			}))
 		if err != nil {
 			return err
 		}

@@ -64,7 +64,8 @@ func (e *ExitError) Error() string {
 // crashMessage returns the first Go panic or fatal error line, or "".
 func crashMessage(lines []string) string {
 	for _, line := range lines {
-		if strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ") || strings.HasPrefix(line, "runtime: failed to ") {
+		if strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ") ||
+			strings.HasPrefix(line, "runtime: failed to ") {
 			return line
 		}
 	}

@@ -24,7 +24,8 @@ func TestABundleIsAllThatAnotherMachineNeeds(t *testing.T) {
 		t.Fatal(err)
 	}
 	whole := bundle.Bytes()
-	other := &Builder{Cache: t.TempDir(), Components: b.builder.Components, Go: filepath.Join(t.TempDir(), "go"), From: b.builder.From, Env: []string{"GOPROXY=off"}}
+	other := &Builder{Cache: t.TempDir(), Components: b.builder.Components, Go: filepath.Join(t.TempDir(), "go"),
+		From: b.builder.From, Env: []string{"GOPROXY=off"}}
 	got, err := other.Import(t.Context(), bytes.NewReader(whole))
 	if err != nil || len(got) != 1 || got[0].Key != a.Key {
 		t.Fatalf("%+v, %v", got, err)
@@ -100,7 +101,8 @@ func validBundle() []packedFile {
 	return []packedFile{
 		{name: testEntry + "assets/crd.yaml", content: "crd"},
 		{name: testEntry + "bin/widgetd", content: "program"},
-		{name: testEntry + manifest, content: fmt.Sprintf(`{"component": "widget", "version": "v1.0.0", "key": %q, "assets": "assets", "size": 10,
+		{name: testEntry + manifest,
+			content: fmt.Sprintf(`{"component": "widget", "version": "v1.0.0", "key": %q, "assets": "assets", "size": 10,
 			"binaries": [{"name": "widgetd", "path": "bin/widgetd", "sha256": %q, "size": 7}]}`, strings.Repeat("a", 64), sha("program"))},
 	}
 }

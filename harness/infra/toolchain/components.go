@@ -82,7 +82,8 @@ type Program struct {
 
 // Catalogue returns a new list of all components that can be built.
 func Catalogue() []Component {
-	return append([]Component{kubernetes(), kubeControllerManager(), etcd(), kwok(), kwokctl(), argoRollouts(), istiod(), traffic()}, nodeComponents()...)
+	return append([]Component{kubernetes(), kubeControllerManager(), etcd(), kwok(), kwokctl(), argoRollouts(), istiod(), traffic()},
+		nodeComponents()...)
 }
 
 // ByName returns the named component from the catalogue, or the zero Component.
@@ -202,7 +203,8 @@ func istiod() Component {
 		LDFlags: []string{v + "buildVersion={version}", v + "buildTag={version}"},
 		Assets: []string{
 			charts + "/base/*.yaml", charts + "/base/files/*", charts + "/base/templates/*",
-			charts + "/istio-control/istio-discovery/*.yaml", charts + "/istio-control/istio-discovery/files/*", charts + "/istio-control/istio-discovery/templates/*",
+			charts + "/istio-control/istio-discovery/*.yaml", charts + "/istio-control/istio-discovery/files/*",
+			charts + "/istio-control/istio-discovery/templates/*",
 		},
 		CompileTime: 15 * time.Minute,
 		Oldest:      "v0.0.0-20260423205519-b01690e6db7d",

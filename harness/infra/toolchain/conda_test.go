@@ -42,7 +42,8 @@ func TestCondaSource(t *testing.T) {
 	}
 	a := b.build(Request{Component: "widget"})
 	path, _ := a.Path("widgetd")
-	if out := run(t, path); out != "packaged" || a.Origin.Kind != FromConda || a.Origin.Files[0] != "widget-server-1.0.0-h0_0.conda@sha256:abc" {
+	if out := run(t, path); out != "packaged" || a.Origin.Kind != FromConda ||
+		a.Origin.Files[0] != "widget-server-1.0.0-h0_0.conda@sha256:abc" {
 		t.Errorf("the program says %q, its origin %+v", out, a.Origin)
 	}
 	_, err := b.builder.Build(t.Context(), Request{Component: "widget", Version: "v1.1.0"})

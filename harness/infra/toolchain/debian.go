@@ -72,7 +72,8 @@ func (s *debianSource) layers(ctx context.Context, root, dir string) error {
 		return err
 	}
 	firewall := image.NewTree()
-	if err := firewall.AddPrograms(root, firewallPrograms, "usr/lib/*/xtables/*.so", "etc/alternatives/*ip*tables*", "etc/ethertypes", "etc/protocols", "etc/services"); err != nil {
+	if err := firewall.AddPrograms(root, firewallPrograms, "usr/lib/*/xtables/*.so", "etc/alternatives/*ip*tables*",
+		"etc/ethertypes", "etc/protocols", "etc/services"); err != nil {
 		return err
 	}
 	if _, err := firewall.WriteLayer(filepath.Join(assets, firewallLayer)); err != nil {

@@ -132,7 +132,8 @@ func TestRetryWaits(t *testing.T) {
 			}), "widget", "v1.0.0")
 			s := &session{builder: &Builder{Backoff: time.Millisecond}}
 			err := s.retry(ctx, m, func() error {
-				return newStatusError("file", &http.Response{StatusCode: http.StatusTooManyRequests, Header: http.Header{"Retry-After": {c.retryAfter}}})
+				return newStatusError("file",
+					&http.Response{StatusCode: http.StatusTooManyRequests, Header: http.Header{"Retry-After": {c.retryAfter}}})
 			})
 			if err == nil || !slices.Equal(waits, c.want) {
 				t.Errorf("waits %v, want %v; error %v", waits, c.want, err)
@@ -277,7 +278,8 @@ func TestWithoutGoATagIsResolvedByTheFirstProxyThatHasIt(t *testing.T) {
 	writeFiles(t, b.proxy, map[string]string{widgetModule + "/@v/1.0.0.info": `{"Version": "` + pseudo + `"}`})
 
 	b.builder.Env = append(b.builder.Env, "GOPROXY=off")
-	if _, err := b.builder.Build(t.Context(), Request{Component: "widget"}); !errors.Is(err, ErrNoGo) || !strings.Contains(err.Error(), "GOPROXY=off") {
+	if _, err := b.builder.Build(t.Context(), Request{Component: "widget"}); !errors.Is(err, ErrNoGo) ||
+		!strings.Contains(err.Error(), "GOPROXY=off") {
 		t.Errorf("without a proxy: %v", err)
 	}
 	b.builder.Env = append(b.builder.Env, "GOPROXY="+p.url+"|"+serve(t, http.FileServer(http.Dir(b.proxy))))

@@ -53,8 +53,10 @@ func TestFilesExcludedFromNode(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]bool{
 		"etc/resolv.conf": true, "etc/hostname": true, "usr/share/doc/bash": true, "proc/1": true, "var/lib/apt/lists/x": true,
-		"etc/systemd/system/multi-user.target.wants/remote-fs.target": true, "usr/lib/systemd/system/sockets.target.wants/systemd-udevd-kernel.socket": true,
-		"proc": false, "etc/passwd": false, "usr/lib/systemd/system/sockets.target.wants/dbus.socket": false, "usr/lib/systemd/systemd": false,
+		"etc/systemd/system/multi-user.target.wants/remote-fs.target":             true,
+		"usr/lib/systemd/system/sockets.target.wants/systemd-udevd-kernel.socket": true,
+		"proc": false, "etc/passwd": false, "usr/lib/systemd/system/sockets.target.wants/dbus.socket": false,
+		"usr/lib/systemd/systemd": false,
 	} {
 		if got := isExcludedFromNode(name); got != want {
 			t.Errorf("%s: %t, want %t", name, got, want)
@@ -133,7 +135,8 @@ func TestImagesOfAnEntryAreCheckedWhenItIsLoaded(t *testing.T) {
 		t.Fatal(err)
 	}
 	a, err := load(dir)
-	if err != nil || len(a.Images) != 1 || a.Images[0].Ref != "localhost/reckon/hello:v1" || !strings.HasPrefix(a.Images[0].Digest, "sha256:") {
+	if err != nil || len(a.Images) != 1 || a.Images[0].Ref != "localhost/reckon/hello:v1" ||
+		!strings.HasPrefix(a.Images[0].Digest, "sha256:") {
 		t.Fatalf("%+v, %v", a.Images, err)
 	}
 	if err := os.Truncate(a.Images[0].Path, 10); err != nil {

@@ -117,7 +117,8 @@ func nodeRoot() Component {
 		Programs: []Program{{Name: "containerd", Package: "usr/bin/containerd"}, {Name: "ctr", Package: "usr/bin/ctr"}},
 		Packages: []string{
 			"systemd", "dbus", "conntrack", "iptables", "nftables", "iproute2", "ethtool", "util-linux", "mount", "kmod", "libseccomp2",
-			"containerd", "runc", "containernetworking-plugins", "pigz", "e2fsprogs", "bash", "ca-certificates", "curl", "jq", "procps", "ebtables", "socat", "hostname",
+			"containerd", "runc", "containernetworking-plugins", "pigz", "e2fsprogs", "bash", "ca-certificates",
+			"curl", "jq", "procps", "ebtables", "socat", "hostname",
 		},
 		Known: []string{"v12.0.0"},
 	}

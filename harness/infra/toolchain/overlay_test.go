@@ -58,7 +58,8 @@ func TestSkipEditsUsesSeparateCacheEntry(t *testing.T) {
 	b.builder.Components = []Component{c}
 	dir := t.TempDir()
 	writeFiles(t, dir, widgetFiles("1.24"))
-	for name, req := range map[string]Request{"module": {Component: "widget"}, "directory": {Component: "widget", Dir: dir, Version: "v1.0.0"}} {
+	for name, req := range map[string]Request{"module": {Component: "widget"},
+		"directory": {Component: "widget", Dir: dir, Version: "v1.0.0"}} {
 		keys := map[string]bool{}
 		for _, unedited := range []bool{false, true, false} {
 			req.SkipEdits = unedited

@@ -106,7 +106,8 @@ func (s *releaseSource) patch(bin string) error {
 }
 
 // program downloads one binary to the path to, and returns the URL and digest of its source.
-func (s *releaseSource) program(ctx context.Context, f *fetcher, name, to, work string, seen map[string]string) (from, digest string, err error) {
+func (s *releaseSource) program(ctx context.Context, f *fetcher, name, to, work string,
+	seen map[string]string) (from, digest string, err error) {
 	r := s.component.Release
 	in := s.fill(r.ProgramPath, name)
 	if r.Image != "" {

@@ -149,7 +149,8 @@ func TestReleaseFormats(t *testing.T) {
 		"a program without a digest": {Release{File: binary}, map[string]string{binaryAt: program}, false},
 		"an archive in a list of digests": {
 			Release{File: archive, ProgramPath: "widget-{version}-linux-{arch}/{program}", Sums: "https://dl.example/{version}/SHA256SUMS"},
-			map[string]string{archiveAt: packed, "/v1.0.0/SHA256SUMS": sha("x") + "  other.tar.gz\n" + sha(packed) + "  widget-v1.0.0-linux-amd64.tar.gz\n"}, false,
+			map[string]string{archiveAt: packed, "/v1.0.0/SHA256SUMS": sha("x") + "  other.tar.gz\n" + sha(packed) +
+				"  widget-v1.0.0-linux-amd64.tar.gz\n"}, false,
 		},
 		"an image": {Release{Image: "images.example/org/widget:{version}", ProgramPath: "bin/{program}"}, nil, true},
 	} {
@@ -168,10 +169,13 @@ func TestReleaseFormats(t *testing.T) {
 			if out := run(t, path); out != "official 0.0.0.0:%d" {
 				t.Errorf("the program says %q", out)
 			}
-			if a.Origin.Kind != FromRelease || len(a.Origin.Files) != 1 || !strings.Contains(a.Origin.Files[0], "example/") || !strings.Contains(a.Origin.Files[0], "@sha256:") {
+			if a.Origin.Kind != FromRelease || len(a.Origin.Files) != 1 || !strings.Contains(a.Origin.Files[0], "example/") ||
+				!strings.Contains(a.Origin.Files[0], "@sha256:") {
 				t.Errorf("origin %+v", a.Origin)
 			}
-			if !slices.ContainsFunc(b.events.events, func(e BuildEvent) bool { return e.Phase == PhaseTrustOnFirstUse && e.Item == a.Origin.Files[0] }) {
+			if !slices.ContainsFunc(b.events.events, func(e BuildEvent) bool {
+				return e.Phase == PhaseTrustOnFirstUse && e.Item == a.Origin.Files[0]
+			}) {
 				t.Errorf("nobody said that %s is trusted", a.Origin.Files[0])
 			}
 			if _, err := os.Stat(filepath.Join(a.Assets, "crds", "widget.yaml")); err != nil {
@@ -195,8 +199,12 @@ func TestFailedDownloadFallsBack(t *testing.T) {
 		serve       http.HandlerFunc
 		file, image string // expected errors for a file and for an image
 	}{
-		"a wrong checksum":         {func(w http.ResponseWriter, _ *http.Request) { startResponse(w) }, "expected " + sha(program), "error verifying"},
-		"a cut download":           {func(w http.ResponseWriter, _ *http.Request) { startResponse(w); panic(http.ErrAbortHandler) }, "cut after 5 bytes", "cut after 5 bytes"},
+		"a wrong checksum": {func(w http.ResponseWriter, _ *http.Request) { startResponse(w) },
+			"expected " + sha(program), "error verifying"},
+		"a cut download": {func(w http.ResponseWriter, _ *http.Request) {
+			startResponse(w)
+			panic(http.ErrAbortHandler)
+		}, "cut after 5 bytes", "cut after 5 bytes"},
 		"a host that hangs":        {func(w http.ResponseWriter, r *http.Request) { startResponse(w); <-r.Context().Done() }, silence, silence},
 		"a host that says nothing": {func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, silence, silence},
 		"a proxy's login page":     {text("<html>Sign in</html>"), "a web page", "a web page"},
@@ -257,7 +265,8 @@ func TestNonExecutableDownloadIsRejected(t *testing.T) {
 
 func TestMirrorLoginIsSentButNotPrinted(t *testing.T) {
 	t.Parallel()
-	for name, r := range map[string]Release{"a file": {File: binary}, "an image": {Image: "images.example/org/widget:{version}", ProgramPath: "bin/{program}"}} {
+	for name, r := range map[string]Release{"a file": {File: binary},
+		"an image": {Image: "images.example/org/widget:{version}", ProgramPath: "bin/{program}"}} {
 		for password, want := range map[string]string{"secret%40": FromRelease, "secret": FromModule} {
 			t.Run(name+" from "+want, func(t *testing.T) {
 				t.Parallel()
@@ -270,7 +279,8 @@ func TestMirrorLoginIsSentButNotPrinted(t *testing.T) {
 				}
 				a := b.build(Request{Component: "widget"})
 				kept, _ := os.ReadFile(cache{b.builder.Cache}.digests()) // missing if the login was rejected
-				if printed := fmt.Sprint(a.Origin, b.events.events, string(kept)); a.Origin.Kind != want || strings.Contains(printed, "secret") {
+				if printed := fmt.Sprint(a.Origin, b.events.events, string(kept)); a.Origin.Kind != want ||
+					strings.Contains(printed, "secret") {
 					t.Errorf("want from %s, and no password in %s", want, printed)
 				}
 			})
@@ -322,7 +332,8 @@ func TestChangedReleaseIsRejected(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.files[binaryAt] = text(program + "# and more\n")
-	if _, err := b.builder.Build(t.Context(), Request{Component: "widget"}); !errors.Is(err, ErrChecksum) || !strings.Contains(err.Error(), cache{b.builder.Cache}.digests()) {
+	if _, err := b.builder.Build(t.Context(), Request{Component: "widget"}); !errors.Is(err, ErrChecksum) ||
+		!strings.Contains(err.Error(), cache{b.builder.Cache}.digests()) {
 		t.Errorf("error %v, want %v and the file that has the first one", err, ErrChecksum)
 	}
 }
@@ -359,7 +370,8 @@ func TestWithoutGoManifestsComeFromTheModulesArchive(t *testing.T) {
 	p.files["/"+widgetModule+"/@v/v1.0.0.zip"] = text(string(zip))
 	b.builder.Env = append(b.builder.Env, "GOPROXY="+p.url+",direct")
 	a := b.build(Request{Component: "widget"})
-	if got, err := os.ReadFile(filepath.Join(a.Assets, "crds", "widget.yaml")); err != nil || !strings.Contains(string(got), "CustomResource") {
+	if got, err := os.ReadFile(filepath.Join(a.Assets, "crds", "widget.yaml")); err != nil ||
+		!strings.Contains(string(got), "CustomResource") {
 		t.Errorf("%s, %v", got, err)
 	}
 	if !strings.HasPrefix(a.Origin.Sum, "h1:") {

@@ -59,7 +59,8 @@ func (f *fetcher) fromImage(ctx context.Context, ref, program, to string) (diges
 }
 
 // pull makes one attempt to extract the program from the image, and returns the image's digest.
-func (f *fetcher) pull(ctx context.Context, ref name.Reference, auth authn.Authenticator, want expectedDigest, program, to string) (string, error) {
+func (f *fetcher) pull(ctx context.Context, ref name.Reference, auth authn.Authenticator, want expectedDigest,
+	program, to string) (string, error) {
 	img, err := remote.Image(ref, remote.WithContext(ctx), remote.WithTransport(f.client.Transport),
 		remote.WithAuth(auth), remote.WithPlatform(f.platform),
 		// The caller retries. Unlike the library, it also covers a layer that is cut off.

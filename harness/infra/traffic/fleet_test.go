@@ -39,7 +39,8 @@ func proxyEvent(event recording.ConnectionEvent, replica string, ageMS int64) re
 // fullLifecycle returns six batches that cover every event type of a proxy.
 func fullLifecycle() *outputBuilder {
 	return new(outputBuilder).fleet().
-		interval(0, proxyEvent(recording.ProxyStarted, "", 0), proxyEvent(recording.Rejected, "b", 0)).interval(1, proxyEvent(recording.Connected, "a", 0)).
+		interval(0, proxyEvent(recording.ProxyStarted, "", 0), proxyEvent(recording.Rejected, "b", 0)).interval(1,
+		proxyEvent(recording.Connected, "a", 0)).
 		interval(2, proxyEvent(recording.GoAway, "a", 100)).interval(3, proxyEvent(recording.Closed, "a", 200)).
 		interval(4, proxyEvent(recording.Connected, "b", 0)).interval(5, proxyEvent(recording.ProxyStopped, "b", 100)).
 		fleetEnd(FleetTotals{Intervals: 6, Proxies: 1, Connects: 2, GoAways: 1, Closes: 1, Rejects: 1, Open: 1})
@@ -56,17 +57,20 @@ func TestFleetOutputBecomesRecords(t *testing.T) {
 		t.Errorf("%v, ended %t", err, r.Ended())
 	}
 	fact := func(event recording.ConnectionEvent, replica string, atMS, ageMS int64) recording.Record {
-		return recording.Record{T: 1700 * ms, Connection: &recording.Connection{Event: event, Proxy: "p", Replica: replica, AtNS: atMS * ms, AgeNS: ageMS * ms}}
+		return recording.Record{T: 1700 * ms,
+			Connection: &recording.Connection{Event: event, Proxy: "p", Replica: replica, AtNS: atMS * ms, AgeNS: ageMS * ms}}
 	}
 	want := []recording.Record{
 		fact(recording.ProxyStarted, "", 1050, 0), fact(recording.Rejected, "b", 1050, 0), fact(recording.Connected, "a", 1150, 0),
-		fact(recording.GoAway, "a", 1250, 100), {T: 1700 * ms, Late: &recording.LateTick{Sampler: recording.FleetSampler, ByNS: 51 * ms, AtNS: 1300 * ms}},
+		fact(recording.GoAway, "a", 1250, 100),
+		{T: 1700 * ms, Late: &recording.LateTick{Sampler: recording.FleetSampler, ByNS: 51 * ms, AtNS: 1300 * ms}},
 		fact(recording.Closed, "a", 1350, 200), fact(recording.Connected, "b", 1450, 0), fact(recording.ProxyStopped, "b", 1550, 100),
 	}
 	if diff := cmp.Diff(want, r.facts); diff != "" {
 		t.Error(diff)
 	}
-	if got, want := r.FleetTotals(), (FleetTotals{Intervals: 6, Proxies: 1, Connects: 2, GoAways: 1, Closes: 1, Rejects: 1, Open: 1}); got != want {
+	if got, want := r.FleetTotals(),
+		(FleetTotals{Intervals: 6, Proxies: 1, Connects: 2, GoAways: 1, Closes: 1, Rejects: 1, Open: 1}); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 }
@@ -79,7 +83,8 @@ func TestTruncatedFleetOutputLeavesAGap(t *testing.T) {
 	if err := r.Close(); !errors.Is(err, ErrInvalidOutput) {
 		t.Errorf("error %v", err)
 	}
-	want := recording.Gap{Resource: recording.ConnectionsResource, FromNS: 1100 * ms, ToNS: 1900 * ms, Reason: "the record of the proxies' connections broke off"}
+	want := recording.Gap{Resource: recording.ConnectionsResource, FromNS: 1100 * ms, ToNS: 1900 * ms,
+		Reason: "the record of the proxies' connections broke off"}
 	if last := r.facts[len(r.facts)-1].Gap; last == nil || *last != want {
 		t.Errorf("%+v, want %+v", last, want)
 	}
@@ -112,8 +117,11 @@ func TestInvalidFleetOutputIsRejected(t *testing.T) {
 		{"an interval that ended before it was due", moved(func(c *ConnectionBatch) { c.LateNS = -1 }), "ended 1ns before it was due"},
 		{"an event before the interval", moved(func(c *ConnectionBatch) { c.Events[0].AtNS = c.FromNS - 1 }), "out of its order"},
 		{"an event after the interval", moved(func(c *ConnectionBatch) { c.Events[0].AtNS = c.ToNS + 1 }), "out of its order"},
-		{"events in another order", new(outputBuilder).fleet().interval(0, recording.Connection{Event: recording.ProxyStarted, Proxy: "p", AtNS: at(1060)}, proxyEvent(recording.Connected, "a", 0)), "out of its order"},
-		{"a proxy without a name", new(outputBuilder).fleet().interval(0, recording.Connection{Event: recording.ProxyStarted}), "it has no name"},
+		{"events in another order",
+			new(outputBuilder).fleet().interval(0, recording.Connection{Event: recording.ProxyStarted, Proxy: "p", AtNS: at(1060)},
+				proxyEvent(recording.Connected, "a", 0)), "out of its order"},
+		{"a proxy without a name", new(outputBuilder).fleet().interval(0, recording.Connection{Event: recording.ProxyStarted}),
+			"it has no name"},
 		{"a proxy that has not begun", new(outputBuilder).fleet().interval(0, proxyEvent(recording.Connected, "a", 0)), "it has not begun"},
 		{"a proxy that begins twice", begun().interval(1, proxyEvent(recording.ProxyStarted, "", 0)), "it was there before"},
 		{"a proxy that comes back", left().interval(2, proxyEvent(recording.Connected, "a", 0)), "it has left"},
@@ -121,11 +129,16 @@ func TestInvalidFleetOutputIsRejected(t *testing.T) {
 		{"a refusal of one that is connected", open().interval(2, proxyEvent(recording.Rejected, "", 0)), "it has a connection"},
 		{"an end without a connection", begun().interval(1, proxyEvent(recording.Closed, "", 0)), "it has no connection"},
 		{"a request to leave without a connection", begun().interval(1, proxyEvent(recording.GoAway, "", 0)), "it has no connection"},
-		{"two requests to leave", open().interval(2, proxyEvent(recording.GoAway, "a", 100), proxyEvent(recording.GoAway, "a", 100)), "it was asked to leave before"},
-		{"the end of another replica's connection", open().interval(2, proxyEvent(recording.Closed, "b", 100)), `its connection is to "a", not to "b"`},
+		{"two requests to leave", open().interval(2, proxyEvent(recording.GoAway, "a", 100), proxyEvent(recording.GoAway, "a", 100)),
+			"it was asked to leave before"},
+		{"the end of another replica's connection", open().interval(2, proxyEvent(recording.Closed, "b", 100)),
+			`its connection is to "a", not to "b"`},
 		{"an age that is not that of the connection", open().interval(2, proxyEvent(recording.Closed, "a", 99)), "with an age of 99ms"},
 		{"an age without a connection", begun().interval(1, proxyEvent(recording.Rejected, "", 1)), "with an age of 1ms"},
-		{"an attempt that was accepted after it was over", begun().interval(1, recording.Connection{Event: recording.Rejected, Proxy: "p", AtNS: at(1150), TookNS: ms, AcceptedNS: 2 * ms}), "after an attempt of 1ms, accepted after 2ms"},
+		{"an attempt that was accepted after it was over",
+			begun().interval(1, recording.Connection{Event: recording.Rejected, Proxy: "p", AtNS: at(1150),
+				TookNS: ms, AcceptedNS: 2 * ms}),
+			"after an attempt of 1ms, accepted after 2ms"},
 		{"an event that there is none", begun().interval(1, proxyEvent("lost", "", 0)), "there is no such event"},
 		{"other totals", left().fleetEnd(FleetTotals{Intervals: 2, Proxies: 2}), "the client counts"},
 		{"totals of requests", left().add(Line{End: &Summary{AtNS: at(1200), Due: 1, Fleet: totals}}), "the client counts"},

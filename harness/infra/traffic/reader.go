@@ -251,7 +251,8 @@ func (t *OutputReader) checkBin(b *Bin) error {
 		return err
 	}
 	if !t.onSchedule(b) {
-		return invalidOutput("bin %d has %d requests due in %v, at %g a second", b.Seq, b.Due, time.Duration(b.ToNS-b.FromNS), t.hello.Settings.Rate)
+		return invalidOutput("bin %d has %d requests due in %v, at %g a second", b.Seq, b.Due,
+			time.Duration(b.ToNS-b.FromNS), t.hello.Settings.Rate)
 	}
 	return t.checkClock(b)
 }
@@ -301,7 +302,8 @@ func (t *OutputReader) checkAge(what string, toNS int64, limit time.Duration) er
 		return invalidOutput("%s was received %v before it ended: the clocks disagree", what, -age)
 	}
 	if age > limit && now.Sub(t.began) > t.cfg.MaxDelay {
-		return invalidOutput("%s was received %v after it ended, the limit is %v: the clocks disagree, or the log is not followed", what, age, limit)
+		return invalidOutput("%s was received %v after it ended, the limit is %v: the clocks disagree, or the log is not followed",
+			what, age, limit)
 	}
 	return nil
 }
@@ -342,13 +344,15 @@ func (t *OutputReader) stream(s *StreamEvent) error {
 // gap emits a gap for the time in which the xDS stream was down.
 func (t *OutputReader) gap(toNS int64, how string, lossless bool) {
 	t.send(recording.Record{Gap: &recording.Gap{
-		Resource: recording.DeliveredResource, FromNS: t.offset(t.down.AtNS), ToNS: toNS, Lossless: lossless, Reason: t.down.Reason + "; " + how,
+		Resource: recording.DeliveredResource, FromNS: t.offset(t.down.AtNS), ToNS: toNS, Lossless: lossless,
+		Reason: t.down.Reason + "; " + how,
 	}})
 	t.down = nil
 }
 
 func (t *OutputReader) end(e *Summary) error {
-	if want := (Summary{AtNS: e.AtNS, Bins: t.totals.Bins, Due: t.totals.Due, Answered: t.totals.Answered, Failed: t.totals.Failed, Fleet: t.FleetTotals()}); *e != want {
+	if want := (Summary{AtNS: e.AtNS, Bins: t.totals.Bins, Due: t.totals.Due, Answered: t.totals.Answered,
+		Failed: t.totals.Failed, Fleet: t.FleetTotals()}); *e != want {
 		return invalidOutput("the client counts %+v, its lines %+v", *e, want)
 	}
 	if t.fleet != nil {

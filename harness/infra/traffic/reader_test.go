@@ -35,7 +35,8 @@ func (s *outputBuilder) add(l Line) *outputBuilder {
 }
 
 func (s *outputBuilder) hello() *outputBuilder {
-	return s.add(Line{Hello: &Hello{Client: "grpc", PID: 7, StartNS: at(1000), Settings: LoadSettings{Transport: "grpc", Rate: 100, TimeoutNS: 1000 * ms, BinNS: 100 * ms}}})
+	return s.add(Line{Hello: &Hello{Client: "grpc", PID: 7, StartNS: at(1000),
+		Settings: LoadSettings{Transport: "grpc", Rate: 100, TimeoutNS: 1000 * ms, BinNS: 100 * ms}}})
 }
 
 func (s *outputBuilder) bin(seq int64, change ...func(*Bin)) *outputBuilder {
@@ -81,7 +82,9 @@ type readerRig struct {
 
 func newReaderRig(nowMS int64) *readerRig {
 	r := &readerRig{nowMS: nowMS}
-	r.OutputReader = NewOutputReader(OutputReaderConfig{Client: "grpc", Base: testBase, Now: func() time.Time { return testBase.Add(time.Duration(r.nowMS * ms)) }},
+	r.OutputReader = NewOutputReader(OutputReaderConfig{Client: "grpc", Base: testBase, Now: func() time.Time {
+		return testBase.Add(time.Duration(r.nowMS * ms))
+	}},
 		func(f recording.Record) { r.facts = append(r.facts, f) })
 	return r
 }
@@ -95,7 +98,8 @@ func (r *readerRig) read(t *testing.T, text string) {
 
 func TestLoadOutputBecomesRecords(t *testing.T) {
 	t.Parallel()
-	s := new(outputBuilder).stream(StreamEvent{AtNS: at(900), Up: true}).weights(900, map[string]float64{"stable": 95, "canary": 5}).hello().bin(0).bin(1).end(2)
+	s := new(outputBuilder).stream(StreamEvent{AtNS: at(900), Up: true}).weights(900,
+		map[string]float64{"stable": 95, "canary": 5}).hello().bin(0).bin(1).end(2)
 	r := newReaderRig(1300)
 	r.read(t, s.log(0))
 	if err := r.Close(); err != nil || !r.Ended() || r.Hello().PID != 7 {
@@ -113,7 +117,8 @@ func TestLoadOutputBecomesRecords(t *testing.T) {
 	}
 	sample := func(target string, percent float64) recording.Record {
 		return recording.Record{T: now, Sample: &recording.Sample{
-			Series: recording.DeliveredWeight, Labels: map[string]string{"route": "primary", "target": target}, Value: percent, AtNS: 900 * ms,
+			Series: recording.DeliveredWeight, Labels: map[string]string{"route": "primary", "target": target},
+			Value: percent, AtNS: 900 * ms,
 		}}
 	}
 	if diff := cmp.Diff([]recording.Record{sample("canary", 5), sample("stable", 95), traffic(0), traffic(1)}, r.facts); diff != "" {
@@ -157,7 +162,8 @@ func TestInvalidLoadOutputIsRejected(t *testing.T) {
 	for _, tt := range []struct{ name, text, want string }{
 		{"a line is missing", good.log(0)[:strings.Index(good.log(0), "\n")+1] + good.log(2), "line 2 follows line 0"},
 		{"the beginning is missing", good.log(1), "lines 0 to 0 are missing"},
-		{"a line comes twice", new(outputBuilder).hello().bin(0).log(0) + new(outputBuilder).hello().bin(0).log(1), "line 1 follows line 1"},
+		{"a line comes twice", new(outputBuilder).hello().bin(0).log(0) + new(outputBuilder).hello().bin(0).log(1),
+			"line 1 follows line 1"},
 		{"a bin is missing", new(outputBuilder).hello().bin(1).log(0), "bin 1 follows bin -1"},
 		{"a hole between bins", bin(func(b *Bin) { b.FromNS += ms }), "begins 1ms after the last one ended"},
 		{"a bin without length", bin(func(b *Bin) { b.ToNS = b.FromNS }), "bin 0 lasts 0s"},
@@ -198,7 +204,8 @@ func TestRestartedClientIsRejected(t *testing.T) {
 	s := new(outputBuilder).hello().bin(0)
 	r.read(t, s.log(0))
 	other := strings.Replace(s.log(0), `"pid":7`, `"pid":8`, 1)
-	if err := r.Read(strings.NewReader(other)); !errors.Is(err, ErrInvalidOutput) || !strings.Contains(err.Error(), "it was process 7, it is process 8") {
+	if err := r.Read(strings.NewReader(other)); !errors.Is(err, ErrInvalidOutput) ||
+		!strings.Contains(err.Error(), "it was process 7, it is process 8") {
 		t.Errorf("error %v", err)
 	}
 }
@@ -259,8 +266,10 @@ func TestGapsOfTheStreamAreLosslessOnlyIfNothingCanHaveBeenMissed(t *testing.T) 
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			r := newReaderRig(3500)
-			r.read(t, new(outputBuilder).stream(StreamEvent{AtNS: at(0), Up: true}).stream(tt.down).stream(StreamEvent{AtNS: at(tt.backMS), Up: true, SameWeights: tt.same}).log(0))
-			want := &recording.Gap{Resource: recording.DeliveredResource, FromNS: 2000 * ms, ToNS: tt.backMS * ms, Lossless: tt.lossless, Reason: tt.reason}
+			r.read(t, new(outputBuilder).stream(StreamEvent{AtNS: at(0), Up: true}).stream(tt.down).stream(StreamEvent{AtNS: at(tt.backMS),
+				Up: true, SameWeights: tt.same}).log(0))
+			want := &recording.Gap{Resource: recording.DeliveredResource, FromNS: 2000 * ms, ToNS: tt.backMS * ms,
+				Lossless: tt.lossless, Reason: tt.reason}
 			if len(r.facts) != 1 || cmp.Diff(want, r.facts[0].Gap) != "" {
 				t.Errorf("%+v", r.facts)
 			}
@@ -277,7 +286,8 @@ func TestLostStreamLeavesAGapUntilTheEnd(t *testing.T) {
 		t.Errorf("error %v", err)
 	}
 	last := r.facts[len(r.facts)-1].Gap
-	if want := (recording.Gap{Resource: recording.DeliveredResource, FromNS: 1050 * ms, ToNS: 1700 * ms, Reason: "EOF; not back when the record ended"}); last == nil || *last != want {
+	if want := (recording.Gap{Resource: recording.DeliveredResource, FromNS: 1050 * ms, ToNS: 1700 * ms,
+		Reason: "EOF; not back when the record ended"}); last == nil || *last != want {
 		t.Errorf("%+v", last)
 	}
 	r = newReaderRig(1700)

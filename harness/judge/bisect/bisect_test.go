@@ -30,7 +30,8 @@ func TestSearch(t *testing.T) {
 				trials++
 				return map[byte]Outcome{'s': Same, 'd': Differs, '-': Skip}[c.answers[i]], nil
 			})
-			if err != nil || got.LastSame != c.want.LastSame || got.FirstDifferent != c.want.FirstDifferent || !slices.Equal(got.Skipped, c.want.Skipped) {
+			if err != nil || got.LastSame != c.want.LastSame || got.FirstDifferent != c.want.FirstDifferent ||
+				!slices.Equal(got.Skipped, c.want.Skipped) {
 				t.Errorf("got %+v, %v, want %+v", got, err, c.want)
 			}
 			if trials != c.trials {

@@ -69,7 +69,8 @@ func nameOf(r JudgedRun) CellID {
 	if len(params) == 0 {
 		params = r.Header.Params
 	}
-	return CellID{Scenario: r.Header.Scenario, Cell: UnversionedName(r.Header), Provider: r.Header.Cluster.Provider, Params: bytes.TrimSpace(params)}
+	return CellID{Scenario: r.Header.Scenario, Cell: UnversionedName(r.Header), Provider: r.Header.Cluster.Provider,
+		Params: bytes.TrimSpace(params)}
 }
 
 // UnversionedName returns the name of a run's cell without component versions:
@@ -112,7 +113,8 @@ func (c cellRuns) valid() []JudgedRun {
 }
 
 func (c cellRuns) side() Side {
-	out := Side{Runs: len(c.valid()), Outcomes: map[judge.Outcome]int{}, Versions: versionsOf(c.runs[0].Header), Model: c.runs[0].Verdict.Model}
+	out := Side{Runs: len(c.valid()), Outcomes: map[judge.Outcome]int{}, Versions: versionsOf(c.runs[0].Header),
+		Model: c.runs[0].Verdict.Model}
 	for _, r := range c.runs {
 		out.Outcomes[r.Verdict.Outcome]++
 		out.RunIDs = append(out.RunIDs, r.Header.RunID)

@@ -16,7 +16,8 @@ import (
 func (c *pairComparer) claims() {
 	for _, id := range claimIDs(c.a, c.b) {
 		a, b := claimsOf(c.a, id), claimsOf(c.b, id)
-		d := Difference{Kind: Claim, Of: id, A: claimSummary(a), B: claimSummary(b), series: append(checkedSeries(c.a, id), checkedSeries(c.b, id)...), p: 1}
+		d := Difference{Kind: Claim, Of: id, A: claimSummary(a), B: claimSummary(b),
+			series: append(checkedSeries(c.a, id), checkedSeries(c.b, id)...), p: 1}
 		d.Sentence = append(slices.Clone(a), b...)[0].Sentence
 		c.noteUnreliable(Claim, id, claimStatuses(a), claimStatuses(b))
 		switch {
@@ -147,7 +148,8 @@ func (c *pairComparer) noteUnreliable(kind Kind, id string, a, b []judge.Status)
 	}
 	for i, statuses := range [][]judge.Status{a, b} {
 		if len(statuses) > 0 && !all(statuses, judge.Held) && !all(statuses, judge.Broken) {
-			c.Varies = append(c.Varies, Variation{Side: []string{"A", "B"}[i], Kind: kind, Of: id, What: formatStatuses(statuses), Unreliable: true, Held: held})
+			c.Varies = append(c.Varies,
+				Variation{Side: []string{"A", "B"}[i], Kind: kind, Of: id, What: formatStatuses(statuses), Unreliable: true, Held: held})
 		}
 	}
 }
@@ -259,7 +261,8 @@ const timeResolution = 0.05
 // compareNumbers compares measurements with a rank test.
 func (c *pairComparer) compareNumbers(d Difference, a, b []float64, unit string) {
 	shift := stats.EstimateShift(a, b, stats.Alpha)
-	if len(a) == 0 || len(b) == 0 || slices.Equal(a, b) || unit == seconds && shift.Median > -timeResolution && shift.Median < timeResolution {
+	if len(a) == 0 || len(b) == 0 || slices.Equal(a, b) ||
+		unit == seconds && shift.Median > -timeResolution && shift.Median < timeResolution {
 		return
 	}
 	d.Shift, d.Unit, d.p = &shift, unit, shift.P
@@ -273,7 +276,8 @@ func (c *pairComparer) guards() {
 		a, b := guardsOf(c.a, id), guardsOf(c.b, id)
 		c.noteUnreliable(Guard, id, guardStatuses(a), guardStatuses(b))
 		if len(a) == 0 || len(b) == 0 {
-			c.add(Difference{Kind: Guard, Of: id, A: guardSummary(a), B: guardSummary(b), Sentence: append(slices.Clone(a), b...)[0].Sentence, Basis: BasisModel})
+			c.add(Difference{Kind: Guard, Of: id, A: guardSummary(a), B: guardSummary(b),
+				Sentence: append(slices.Clone(a), b...)[0].Sentence, Basis: BasisModel})
 			continue
 		}
 		c.guard(id, a, b)
@@ -285,7 +289,8 @@ func (c *pairComparer) guards() {
 }
 
 func (c *pairComparer) guard(id string, a, b []judge.GuardResult) {
-	d := Difference{Kind: Guard, Of: id, Sentence: a[0].Sentence, A: guardSummary(a), B: guardSummary(b), series: []string{a[0].Series}, p: 1}
+	d := Difference{Kind: Guard, Of: id, Sentence: a[0].Sentence, A: guardSummary(a), B: guardSummary(b),
+		series: []string{a[0].Series}, p: 1}
 	worst, then := worstOf(a), worstOf(b)
 	if len(worst) == 0 || len(then) == 0 {
 		return

@@ -321,7 +321,8 @@ func (c *pairComparer) outcomes() {
 	}{{"A", c.A}, {"B", c.B}} {
 		flawed := side.Outcomes[judge.Invalid] + side.Outcomes[judge.Undecided]
 		if len(side.Outcomes) > 1 || flawed > 0 {
-			c.Varies = append(c.Varies, Variation{Side: side.name, Kind: Claim, Of: "outcome", What: formatOutcomes(side.Outcomes), Unreliable: true})
+			c.Varies = append(c.Varies,
+				Variation{Side: side.name, Kind: Claim, Of: "outcome", What: formatOutcomes(side.Outcomes), Unreliable: true})
 		}
 	}
 }

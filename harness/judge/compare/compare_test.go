@@ -24,7 +24,8 @@ type seriesList string
 // run builds the run, shifted by some seconds. The shift must not affect a comparison.
 func (lines seriesList) run(t *testing.T, shift float64) compare.JudgedRun {
 	t.Helper()
-	r := compare.JudgedRun{Header: recording.Header{Scenario: "toy", Cell: "toy", Params: json.RawMessage("{}")}, Verdict: judge.Verdict{Outcome: judge.Pass}}
+	r := compare.JudgedRun{Header: recording.Header{Scenario: "toy", Cell: "toy", Params: json.RawMessage("{}")},
+		Verdict: judge.Verdict{Outcome: judge.Pass}}
 	var facts []recording.Record
 	var defs []series.Definition
 	for line := range strings.SplitSeq(string(lines), "\n") {
@@ -38,7 +39,8 @@ func (lines seriesList) run(t *testing.T, shift float64) compare.JudgedRun {
 				check = judge.StatePath{Of: names}
 			}
 			r.Prediction.Claims = append(r.Prediction.Claims, judge.Claim{ID: words[1], Check: check})
-			r.Verdict.Claims = append(r.Verdict.Claims, judge.ClaimResult{ID: words[1], Predicted: words[2], Observed: words[3], Status: judge.Status(words[4])})
+			r.Verdict.Claims = append(r.Verdict.Claims,
+				judge.ClaimResult{ID: words[1], Predicted: words[2], Observed: words[3], Status: judge.Status(words[4])})
 		case words[0] == "guard":
 			g := judge.GuardResult{ID: words[1], Series: words[1], Limit: 1, Status: judge.Status(words[4])}
 			if v, err := strconv.ParseFloat(words[2], 64); err == nil {
@@ -59,7 +61,10 @@ func (lines seriesList) run(t *testing.T, shift float64) compare.JudgedRun {
 			for _, w := range words[1:] {
 				value, at, _ := strings.Cut(w, "@")
 				body := fmt.Sprintf(`{"metadata":{"name":"o"},"message":%q}`, value)
-				facts = append(facts, fact(number(t, at)+shift, recording.Record{Object: &recording.Object{Change: recording.Modified, Resource: words[0], Name: "o", Body: json.RawMessage(body)}}))
+				facts = append(facts,
+					fact(number(t, at)+shift,
+						recording.Record{Object: &recording.Object{Change: recording.Modified, Resource: words[0],
+							Name: "o", Body: json.RawMessage(body)}}))
 			}
 		}
 	}
@@ -279,14 +284,16 @@ func TestCellsArePairedByScenarioAndParameters(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(got.Cells) != 1 || got.Cells[0].Cell != "toy[n=1]" || len(got.OnlyA) != 1 || got.OnlyA[0].Cell != "toy[n=2]" || len(got.OnlyB) != 1 || got.OnlyB[0].Cell != "toy[n=3]" {
+	if len(got.Cells) != 1 || got.Cells[0].Cell != "toy[n=1]" || len(got.OnlyA) != 1 || got.OnlyA[0].Cell != "toy[n=2]" ||
+		len(got.OnlyB) != 1 || got.OnlyB[0].Cell != "toy[n=3]" {
 		t.Errorf("got %+v", got)
 	}
 	if got.Complete() {
 		t.Error("complete, with cells that have no partner")
 	}
 	_, err = compare.Sides("old", append(old, cell(`{"n":1}`, "v3", "toy")), "new", new, compare.Options{})
-	if want := "old has toy[n=1] with several versions, of which one must be chosen: argo-rollouts v1, and argo-rollouts v3"; err == nil || err.Error() != want {
+	if want := "old has toy[n=1] with several versions, of which one must be chosen: argo-rollouts v1, and argo-rollouts v3"; err == nil ||
+		err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}
 }

@@ -87,7 +87,8 @@ func (h *trajectoryComparer) common() []transition {
 		out = append(out, tr)
 	}
 	slices.SortFunc(out, func(x, y transition) int {
-		return cmp.Or(cmp.Compare(h.a[0].at[x].t, h.a[0].at[y].t), cmp.Compare(x.series, y.series), cmp.Compare(x.value, y.value), cmp.Compare(x.nth, y.nth))
+		return cmp.Or(cmp.Compare(h.a[0].at[x].t, h.a[0].at[y].t), cmp.Compare(x.series, y.series),
+			cmp.Compare(x.value, y.value), cmp.Compare(x.nth, y.nth))
 	})
 	return out
 }

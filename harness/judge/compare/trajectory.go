@@ -59,7 +59,8 @@ type trajectory struct {
 const maxEvents = 40
 
 func trajectoryOf(r JudgedRun) trajectory {
-	t := trajectory{values: map[string][]string{}, at: map[transition]moment{}, highest: map[string]float64{}, lowest: map[string]float64{}, steps: map[string]float64{}}
+	t := trajectory{values: map[string][]string{}, at: map[transition]moment{}, highest: map[string]float64{},
+		lowest: map[string]float64{}, steps: map[string]float64{}}
 	in, reached := r.Set.Resolve(r.Prediction.Chart.Window)
 	if !reached {
 		in = series.Interval{To: r.Set.End}

@@ -47,7 +47,8 @@ func (h *trajectoryComparer) names() []string {
 			continue
 		}
 		if slices.ContainsFunc(h.both(), func(t trajectory) bool { return slices.Contains(t.gapped, name) }) {
-			h.Varies = append(h.Varies, Variation{Side: h.cutSide(name), Kind: Transition, Of: name, What: "its watch was cut: not compared"})
+			h.Varies = append(h.Varies,
+				Variation{Side: h.cutSide(name), Kind: Transition, Of: name, What: "its watch was cut: not compared"})
 			continue
 		}
 		out = append(out, name)
@@ -210,10 +211,12 @@ func (h *trajectoryComparer) extreme(name, which string, of func(trajectory) (fl
 		return out
 	}
 	a, b := collect(h.a), collect(h.b)
-	if len(a) == 0 || len(b) == 0 || slices.Min(a) == slices.Max(a) && slices.Equal(slices.Compact(slices.Sorted(slices.Values(b))), a[:1]) {
+	if len(a) == 0 || len(b) == 0 ||
+		slices.Min(a) == slices.Max(a) && slices.Equal(slices.Compact(slices.Sorted(slices.Values(b))), a[:1]) {
 		return
 	}
-	d := Difference{Kind: Extreme, Of: which + " " + name, A: SideResult{Observed: formatRange(a, "")}, B: SideResult{Observed: formatRange(b, "")}, series: []string{name}, p: 1}
+	d := Difference{Kind: Extreme, Of: which + " " + name, A: SideResult{Observed: formatRange(a, "")},
+		B: SideResult{Observed: formatRange(b, "")}, series: []string{name}, p: 1}
 	h.attributeToModel(&d)
 	h.compareNumbers(d, a, b, "")
 }
@@ -237,7 +240,8 @@ func (h *trajectoryComparer) steps() {
 			return out
 		}
 		a, b := collect(h.a), collect(h.b)
-		h.compareNumbers(Difference{Kind: Duration, Of: "step " + name, A: SideResult{Observed: formatRange(a, seconds)}, B: SideResult{Observed: formatRange(b, seconds)}, p: 1}, a, b, seconds)
+		h.compareNumbers(Difference{Kind: Duration, Of: "step " + name, A: SideResult{Observed: formatRange(a, seconds)},
+			B: SideResult{Observed: formatRange(b, seconds)}, p: 1}, a, b, seconds)
 	}
 }
 

@@ -65,7 +65,8 @@ func (s *acceptanceParser) parse(source, text string) map[string]string {
 		switch {
 		case rule == "":
 		case !slices.Contains(s.known, rule):
-			s.report.note("%s: %s: there is no situation %q%s; there are %s", source, AcceptAnnotation, rule, suggest.Hint(rule, s.known), strings.Join(s.known, ", "))
+			s.report.note("%s: %s: there is no situation %q%s; there are %s", source, AcceptAnnotation, rule,
+				suggest.Hint(rule, s.known), strings.Join(s.known, ", "))
 		case reason == "":
 			s.report.note("%s: %s: %s has no reason, and so accepts nothing: write %q", source, AcceptAnnotation, rule, rule+": why")
 		default:

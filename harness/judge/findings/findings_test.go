@@ -11,8 +11,9 @@ import (
 // newFinding returns an overload finding with the given worst value and a limit of 1.
 func newFinding(rule, rollout, file string, worst float64) Finding {
 	return Finding{
-		Rule: rule, Rollout: rollout, Manifest: Location{file, 1}, FixLocation: Location{file, 7}, Violations: []Violation{{Guard: "overload", Worst: worst, Limit: 1}},
-		Edit: &Edit{Field: "spec.strategy.canary.steps", Current: "[100]", Instruction: "delete setWeight 100"},
+		Rule: rule, Rollout: rollout, Manifest: Location{file, 1}, FixLocation: Location{file, 7},
+		Violations: []Violation{{Guard: "overload", Worst: worst, Limit: 1}},
+		Edit:       &Edit{Field: "spec.strategy.canary.steps", Current: "[100]", Instruction: "delete setWeight 100"},
 	}
 }
 
@@ -35,7 +36,8 @@ func TestAReasonAcceptsFindings(t *testing.T) {
 		"a comment of its file":   {"", "a: b\n  # reckon.dev/accept: rollback: we roll forward\r\n", "", "we roll forward", ""},
 		"one where it is decided": {"", "", "# reckon.dev/accept: \"rollback: all do\"", "all do", ""},
 		"of another situation":    {"abort: rare", "", "", "", ""},
-		"without a reason":        {"rollback", "", "", "", `annotation of shop/pay: reckon.dev/accept: rollback has no reason, and so accepts nothing: write "rollback: why"`},
+		"without a reason": {"rollback", "", "", "",
+			`annotation of shop/pay: reckon.dev/accept: rollback has no reason, and so accepts nothing: write "rollback: why"`},
 		"with an empty one":       {"", "# reckon.dev/accept: rollback:", "", "", "pay.yaml: reckon.dev/accept: rollback has no reason"},
 		"of an unknown situation": {"rolback: x", "", "", "", `there is no situation "rolback", did you mean "rollback"?`},
 		// not a comment, so it applies only to its object
@@ -63,9 +65,11 @@ func TestAReasonAcceptsFindings(t *testing.T) {
 
 func TestBaselineFailsOnlyNewOrWorseFindings(t *testing.T) {
 	t.Parallel()
-	known := []Finding{newFinding("rollback", "shop/pay", "pay.yaml", 3), newFinding("rollback", "shop/cart", "cart.yaml", 3), newFinding("abort", "shop/gone", "gone.yaml", 3)}
+	known := []Finding{newFinding("rollback", "shop/pay", "pay.yaml", 3), newFinding("rollback", "shop/cart", "cart.yaml", 3),
+		newFinding("abort", "shop/gone", "gone.yaml", 3)}
 	r := &Report{Findings: []Finding{
-		newFinding("rollback", "shop/pay", "pay.yaml", 3), newFinding("rollback", "shop/cart", "cart.yaml", 4), newFinding("abort", "shop/pay", "pay.yaml", 2),
+		newFinding("rollback", "shop/pay", "pay.yaml", 3), newFinding("rollback", "shop/cart", "cart.yaml", 4),
+		newFinding("abort", "shop/pay", "pay.yaml", 2),
 		newFinding("rollback", "shop/pay", "stage/pay.yaml", 3),
 	}}
 	r.Findings[0].FixLocation.Line = 70 // lines move
@@ -94,7 +98,8 @@ func TestGroupByCause(t *testing.T) {
 	other := newFinding("size", "shop/0", "0.yaml", 0)
 	other.Edit = &Edit{Field: "spec.strategy.canary.minPodsPerReplicaSet", Current: "2", Instruction: "make it 1"}
 	causes := GroupByCause(append(all, other))
-	if len(causes) != 2 || causes[0].NumWorkloads() != 5 || len(causes[0].WorstPerRule()) != 2 || causes[0].Findings[0].Rollout != "shop/4" {
+	if len(causes) != 2 || causes[0].NumWorkloads() != 5 || len(causes[0].WorstPerRule()) != 2 ||
+		causes[0].Findings[0].Rollout != "shop/4" {
 		t.Errorf("%+v", causes)
 	}
 	if want := []WorkloadCount{{"base.yaml:7", 5}}; !reflect.DeepEqual(causes[0].Locations(), want) {
@@ -138,7 +143,8 @@ func TestFingerprintsSurviveEdits(t *testing.T) {
 
 func TestCommandsAreShellQuoted(t *testing.T) {
 	t.Parallel()
-	f := Finding{Run: []string{"run", "rollout", "--rollout", "a b.yaml#pay", "--set", "script=[update, abort]", "--set", "x=it's", "--set", "replicas=3"}}
+	f := Finding{Run: []string{"run", "rollout", "--rollout", "a b.yaml#pay", "--set", "script=[update, abort]",
+		"--set", "x=it's", "--set", "replicas=3"}}
 	if got, want := f.Command(), `reckon run rollout --rollout 'a b.yaml#pay' --set 'script=[update, abort]' --set 'x=it'\''s' --set replicas=3`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

@@ -80,7 +80,9 @@ func Decide(component, from, to string, c compare.Comparison, swaps []judge.Verd
 		names []compare.CellID
 	}{{from, c.OnlyB}, {to, c.OnlyA}} {
 		for _, n := range alone.names {
-			d.Cells = append(d.Cells, CellResult{CellID: n, Class: Inconclusive, Reasons: []string{"there is no run of it with " + alone.side}, RepetitionsNeeded: 1, PairIndex: -1})
+			d.Cells = append(d.Cells,
+				CellResult{CellID: n, Class: Inconclusive, Reasons: []string{"there is no run of it with " + alone.side},
+					RepetitionsNeeded: 1, PairIndex: -1})
 		}
 	}
 	for _, v := range swaps {
@@ -107,7 +109,8 @@ func outcome(cells []CellResult) judge.Outcome {
 
 // classifyUpgrade classifies an in-place upgrade run by its verdict.
 func classifyUpgrade(v judge.Verdict) CellResult {
-	out := CellResult{CellID: compare.CellID{Scenario: v.Scenario, Cell: v.Cell, Provider: v.Cluster.Provider}, Class: Unchanged, Reasons: v.Reasons, PairIndex: -1, Verdicts: []judge.Verdict{v}}
+	out := CellResult{CellID: compare.CellID{Scenario: v.Scenario, Cell: v.Cell, Provider: v.Cluster.Provider},
+		Class: Unchanged, Reasons: v.Reasons, PairIndex: -1, Verdicts: []judge.Verdict{v}}
 	switch v.Outcome {
 	case judge.Fail:
 		out.Class = UnpredictedChange

@@ -135,7 +135,8 @@ func (p *planner) planSource(d appSource) (field []string, err error) {
 	case d.Ref != "" && d.source.Path == "" && d.Chart == "":
 		return nil, nil // this source only provides values files
 	case d.Chart != "":
-		return []string{"chart"}, remoteError(fmt.Sprintf("chart %s of %s is not in this repository: helm template gives what it makes", d.Chart, withoutCredentials(d.RepoURL)))
+		return []string{"chart"}, remoteError(fmt.Sprintf("chart %s of %s is not in this repository: helm template gives what it makes",
+			d.Chart, withoutCredentials(d.RepoURL)))
 	case !d.matchesURL(d.RepoURL):
 		return []string{"repoURL"}, remoteError(withoutCredentials(d.RepoURL) + " is another repository")
 	case d.Plugin != nil:
@@ -156,7 +157,8 @@ func (p *planner) planSource(d appSource) (field []string, err error) {
 		return []string{"path"}, fmt.Errorf("the chart cannot be loaded: %s", oneLine(l.err))
 	}
 	r := &rendering{
-		chart: l, charts: p.charts, file: d.File, line: d.Line, with: d.Location(), name: d.String() + " of " + d.Location() + " " + yamlpos.JoinPath(d.at),
+		chart: l, charts: p.charts, file: d.File, line: d.Line, with: d.Location(),
+		name:    d.String() + " of " + d.Location() + " " + yamlpos.JoinPath(d.at),
 		release: cmp.Or(d.Helm.ReleaseName, d.GetName()), namespace: cmp.Or(d.Helm.Namespace, d.Spec.Destination.Namespace, p.Namespace),
 	}
 	if field, err := p.addAppValues(d, r); err != nil {

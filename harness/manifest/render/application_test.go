@@ -38,7 +38,8 @@ func TestApplicationsAreRendered(t *testing.T) {
 	}{
 		"values files in their order": {
 			files: map[string]string{
-				"argocd/cart.yaml":               app("cart", "path: base\nhelm:\n  valueFiles: [../services/cart/values/prod.yaml, /platform/prod/cart.yaml]"),
+				"argocd/cart.yaml": app("cart",
+					"path: base\nhelm:\n  valueFiles: [../services/cart/values/prod.yaml, /platform/prod/cart.yaml]"),
 				"services/cart/values/prod.yaml": "replicas: 5\ncanary: {steps: [{setWeight: 7}, {setWeight: 8}]}\n",
 				"platform/prod/cart.yaml":        "replicas: 6\n",
 			},
@@ -51,7 +52,8 @@ func TestApplicationsAreRendered(t *testing.T) {
 		},
 		"values of its own": {
 			files: map[string]string{
-				"argocd/cart.yaml": app("cart", "path: base\nhelm:\n  releaseName: till\n  valueFiles: [values.yaml]\n  values: 'replicas: 1'\n  valuesObject:\n    replicas: 3\n    canary:\n      steps:\n      - setWeight: 9\n      - setWeight: 99\n"),
+				"argocd/cart.yaml": app("cart",
+					"path: base\nhelm:\n  releaseName: till\n  valueFiles: [values.yaml]\n  values: 'replicas: 1'\n  valuesObject:\n    replicas: 3\n    canary:\n      steps:\n      - setWeight: 9\n      - setWeight: 99\n"),
 			},
 			want: []string{"shop/till argocd/cart.yaml:1"},
 			origins: map[string]string{
@@ -61,7 +63,8 @@ func TestApplicationsAreRendered(t *testing.T) {
 		},
 		"a text of values, and parameters": {
 			files: map[string]string{
-				"argocd/cart.yaml": app("cart", "path: base\nhelm:\n  values: |\n    # ours\n    replicas: 3\n    canary:\n      steps: [{setWeight: 9}, {setWeight: 99}]\n  parameters:\n  - {name: replicas, value: '8'}\n  - name: canary.steps[1].setWeight\n    value: '50'\n"),
+				"argocd/cart.yaml": app("cart",
+					"path: base\nhelm:\n  values: |\n    # ours\n    replicas: 3\n    canary:\n      steps: [{setWeight: 9}, {setWeight: 99}]\n  parameters:\n  - {name: replicas, value: '8'}\n  - name: canary.steps[1].setWeight\n    value: '50'\n"),
 			},
 			want: []string{"shop/cart argocd/cart.yaml:1"},
 			origins: map[string]string{
@@ -72,7 +75,8 @@ func TestApplicationsAreRendered(t *testing.T) {
 		},
 		"several sources": {
 			files: map[string]string{
-				"argocd/cart.yaml": strings.Replace(app("cart", ""), "  source:\n    repoURL: https://git.example.com/acme/deploy.git\n", `  sources:
+				"argocd/cart.yaml": strings.Replace(app("cart", ""), "  source:\n    repoURL: https://git.example.com/acme/deploy.git\n",
+					`  sources:
   - repoURL: https://git.example.com/acme/deploy.git
     path: base
     helm: {valueFiles: [$here/values/$ARGOCD_APP_NAME/*.yaml, $here/values/cart/a.yaml], ignoreMissingValueFiles: true}
@@ -95,7 +99,8 @@ func TestApplicationsAreRendered(t *testing.T) {
 		},
 		"a directory of Applications": {
 			files: map[string]string{
-				"root/app.yaml": app("root", "path: apps"), "apps/cart.yaml": app("cart", "path: plain"), "apps/till.yaml": app("till", "path: base"), "apps/root.yaml": app("root", "path: apps"),
+				"root/app.yaml": app("root", "path: apps"), "apps/cart.yaml": app("cart", "path: plain"),
+				"apps/till.yaml": app("till", "path: base"), "apps/root.yaml": app("root", "path: apps"),
 				"plain/x.yaml": plain("cart"),
 			},
 			paths: []string{"root"},
@@ -104,23 +109,28 @@ func TestApplicationsAreRendered(t *testing.T) {
 		"Applications of a chart": {
 			files: map[string]string{
 				"apps/Chart.yaml": "apiVersion: v2\nname: apps\nversion: 1.0.0\n", "apps/values.yaml": "services: [cart, till]\n",
-				"apps/templates/apps.yaml": "{{- range .Values.services }}\n---\n" + app("{{ . }}", "path: base") + "{{- end }}\n---\n" + app("apps", "path: apps"),
+				"apps/templates/apps.yaml": "{{- range .Values.services }}\n---\n" + app("{{ . }}", "path: base") +
+					"{{- end }}\n---\n" + app("apps", "path: apps"),
 			},
 			want: []string{"shop/cart apps/Chart.yaml:1", "shop/till apps/Chart.yaml:1"},
 		},
 		"Applications without an end": {
 			files: map[string]string{
-				"apps/Chart.yaml": "apiVersion: v2\nname: apps\nversion: 1.0.0\n", "apps/templates/apps.yaml": app("{{ .Release.Name }}x", "path: apps"),
+				"apps/Chart.yaml":          "apiVersion: v2\nname: apps\nversion: 1.0.0\n",
+				"apps/templates/apps.yaml": app("{{ .Release.Name }}x", "path: apps"),
 			},
 			want:     []string{"default/base base/Chart.yaml:1"},
 			problems: []string{"apps/Chart.yaml:1: is not rendered: Applications make others without an end"},
 		},
 		"what is elsewhere": {
 			files: map[string]string{
-				".git/config":   "[core]\n\tbare = false\n[remote \"origin\"]\n\turl = git@git.example.com:acme/Deploy.git\n",
-				"argocd/a.yaml": app("a", "chart: redis\nhelm: {}") + "---\n" + strings.Replace(app("b", "path: base"), "deploy.git", "shop.git", 1) + "---\n" + app("c", "path: gone"),
-				"argocd/d.yaml": app("d", "path: base\nhelm:\n  valueFiles:\n  - gone.yaml\n") + "---\n" + app("e", "path: base\nhelm:\n  valueFiles:\n  - ../../out.yaml\n") + "---\n" +
-					app("f", "path: base\nhelm:\n  valueFiles:\n  - https://me:secret@example.com/values.yaml\n") + "---\n" + app("g", "path: base\nplugin: {name: x}\n"),
+				".git/config": "[core]\n\tbare = false\n[remote \"origin\"]\n\turl = git@git.example.com:acme/Deploy.git\n",
+				"argocd/a.yaml": app("a", "chart: redis\nhelm: {}") + "---\n" +
+					strings.Replace(app("b", "path: base"), "deploy.git", "shop.git", 1) + "---\n" + app("c", "path: gone"),
+				"argocd/d.yaml": app("d", "path: base\nhelm:\n  valueFiles:\n  - gone.yaml\n") + "---\n" +
+					app("e", "path: base\nhelm:\n  valueFiles:\n  - ../../out.yaml\n") + "---\n" +
+					app("f", "path: base\nhelm:\n  valueFiles:\n  - https://me:secret@example.com/values.yaml\n") +
+					"---\n" + app("g", "path: base\nplugin: {name: x}\n"),
 				"argocd/set.yaml": "apiVersion: argoproj.io/v1alpha1\nkind: ApplicationSet\nmetadata: {name: all}\nspec: {generators: []}\n",
 				"x.yaml":          plain("till"),
 			},
@@ -171,7 +181,8 @@ func TestApplicationsAreRendered(t *testing.T) {
 func TestApplicationsNameFilesFromTheTop(t *testing.T) {
 	t.Parallel()
 	dir := write(t, mergeFiles(base, map[string]string{
-		".git/config": "", "argocd/cart.yaml": app("cart", "path: base\nhelm: {valueFiles: [/argocd/values.yaml]}"), "argocd/values.yaml": "replicas: 3\n",
+		".git/config": "", "argocd/cart.yaml": app("cart", "path: base\nhelm: {valueFiles: [/argocd/values.yaml]}"),
+		"argocd/values.yaml": "replicas: 3\n",
 	}))
 	s, err := Read(t.Context(), []string{"."}, Options{Dir: filepath.Join(dir, "argocd")})
 	if err != nil {

@@ -34,7 +34,8 @@ func (p *planner) addAppValues(d appSource, r *rendering) (field []string, err e
 	}
 	switch {
 	case d.Helm.ValuesObject != nil:
-		r.values = append(r.values, &values{from: &file{name: d.File}, content: d.Helm.ValuesObject, find: d.helmFieldFinder("valuesObject")})
+		r.values = append(r.values,
+			&values{from: &file{name: d.File}, content: d.Helm.ValuesObject, find: d.helmFieldFinder("valuesObject")})
 	case d.Helm.Values != "":
 		at := d.Find(slices.Concat(d.at, []string{"helm", "values"})...)
 		v, err := readValues(&file{name: d.File}, []byte(d.Helm.Values), at.Line+1)
@@ -143,7 +144,8 @@ func (d appSource) valueFile(entry string) (string, error) {
 	if ref, rest, ok := strings.Cut(entry, "/"); ok && strings.HasPrefix(ref, "$") {
 		i := slices.IndexFunc(d.Spec.Sources, func(s source) bool { return "$"+s.Ref == ref })
 		if i >= 0 && !d.matchesURL(d.Spec.Sources[i].RepoURL) {
-			return "", remoteError(fmt.Sprintf("values file %s is in another repository, %s", entry, withoutCredentials(d.Spec.Sources[i].RepoURL)))
+			return "", remoteError(fmt.Sprintf("values file %s is in another repository, %s", entry,
+				withoutCredentials(d.Spec.Sources[i].RepoURL)))
 		}
 		if i >= 0 {
 			name = "/" + d.env(rest)

@@ -51,7 +51,8 @@ func Checkout(ctx context.Context, dir, commit string) (*Snapshot, error) {
 		return nil, err
 	}
 	s := &Snapshot{Dir: filepath.Join(top, filepath.FromSlash(where[1])), top: top}
-	if err := errors.Join(g.write(parseTree(list), top), os.WriteFile(filepath.Join(top, ".git"), []byte("gitdir: "+where[2]+"\n"), 0o600)); err != nil {
+	if err := errors.Join(g.write(parseTree(list), top),
+		os.WriteFile(filepath.Join(top, ".git"), []byte("gitdir: "+where[2]+"\n"), 0o600)); err != nil {
 		return nil, errors.Join(err, s.Remove())
 	}
 	return s, nil

@@ -15,7 +15,8 @@ func commit(t *testing.T, dir string) string {
 	t.Helper()
 	var out []byte
 	for _, args := range [][]string{
-		{"init", "-q"}, {"add", "-A"}, {"-c", "user.name=x", "-c", "user.email=x@example.com", "commit", "-q", "-m", "x"}, {"rev-parse", "HEAD"},
+		{"init", "-q"}, {"add", "-A"}, {"-c", "user.name=x", "-c", "user.email=x@example.com", "commit", "-q", "-m", "x"},
+		{"rev-parse", "HEAD"},
 	} {
 		cmd := exec.CommandContext(t.Context(), "git", args...)
 		cmd.Dir, cmd.Env = dir, append(os.Environ(), "GIT_CONFIG_GLOBAL=/dev/null", "GIT_CONFIG_SYSTEM=/dev/null")
@@ -31,7 +32,8 @@ func commit(t *testing.T, dir string) string {
 func TestTwoStatesOfARepository(t *testing.T) {
 	t.Parallel()
 	dir := write(t, mergeFiles(base, map[string]string{
-		"deploy/argocd/cart.yaml": app("cart", "path: base\nhelm: {valueFiles: [/deploy/cart.yaml]}"), "deploy/cart.yaml": "replicas: 3\n", "deploy/ü \"x\".yaml": plain("till"),
+		"deploy/argocd/cart.yaml": app("cart", "path: base\nhelm: {valueFiles: [/deploy/cart.yaml]}"),
+		"deploy/cart.yaml":        "replicas: 3\n", "deploy/ü \"x\".yaml": plain("till"),
 		".gitattributes": "* export-ignore\n",
 	}))
 	if err := os.Symlink("../base", filepath.Join(dir, "deploy/linked")); err != nil {
@@ -59,7 +61,8 @@ func TestTwoStatesOfARepository(t *testing.T) {
 			t.Errorf("%v replicas, want %d; problems %q", replicas, want, s.Objects.Problems)
 		}
 	}
-	if last := len(got[0]) - 1; !slices.Equal(got[0][:last], got[1][:last]) || got[0][last] != "cart.yaml: replicas: 3 (replicas)" || got[1][last] != "cart.yaml: replicas: 5 (replicas)" {
+	if last := len(got[0]) - 1; !slices.Equal(got[0][:last], got[1][:last]) || got[0][last] != "cart.yaml: replicas: 3 (replicas)" ||
+		got[1][last] != "cart.yaml: replicas: 5 (replicas)" {
 		t.Errorf("%q, %q", got[0], got[1])
 	}
 	if err := state.Remove(); err != nil {
@@ -78,7 +81,8 @@ func TestCheckoutRelocatesLinks(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := filepath.Join(top, "repo")
-	if err := errors.Join(os.Symlink(filepath.Join(dir, "file"), filepath.Join(dir, "absolute")), os.Symlink("../outside", filepath.Join(dir, "up"))); err != nil {
+	if err := errors.Join(os.Symlink(filepath.Join(dir, "file"), filepath.Join(dir, "absolute")),
+		os.Symlink("../outside", filepath.Join(dir, "up"))); err != nil {
 		t.Fatal(err)
 	}
 	state, err := Checkout(t.Context(), dir, commit(t, dir))
@@ -101,7 +105,8 @@ func TestCheckoutOfUnknownCommit(t *testing.T) {
 	}
 	commit(t, dir)
 	for _, name := range []string{"gone", "--all", "HEAD:base"} {
-		if _, err := Checkout(t.Context(), dir, name); err == nil || err.Error() != name+" is no commit that this repository has: name one, or fetch it first" {
+		if _, err := Checkout(t.Context(), dir, name); err == nil ||
+			err.Error() != name+" is no commit that this repository has: name one, or fetch it first" {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -24,7 +24,8 @@ func fixedFunctions() template.FuncMap {
 	for _, name := range []string{"randAlphaNum", "randAlpha", "randAscii", "randNumeric"} {
 		out[name] = func(n int) string { return strings.Repeat("1", max(0, n)) }
 	}
-	for _, name := range []string{"genCA", "genCAWithKey", "genSelfSignedCert", "genSelfSignedCertWithKey", "genSignedCert", "genSignedCertWithKey"} {
+	for _, name := range []string{"genCA", "genCAWithKey", "genSelfSignedCert", "genSelfSignedCertWithKey",
+		"genSignedCert", "genSignedCertWithKey"} {
 		out[name] = func(...any) certificate { return certificate{"reckon", "reckon"} }
 	}
 	return out

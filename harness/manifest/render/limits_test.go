@@ -30,9 +30,10 @@ func TestChartLimits(t *testing.T) {
 		files    map[string]string
 		want     string
 	}{
-		"nested loops":              {template: `{{ range until 100000 }}{{ range until 100000 }}{{ end }}{{ end }}`, want: cpu},
-		"loop in tpl":               {template: `{{ tpl "{{ range 1000000000000 }}{{ end }}" . }}`, want: cpu},
-		"tpl that calls itself":     {template: `{{ tpl .Values.a . }}`, files: map[string]string{"values.yaml": `a: "{{ tpl .Values.a . }}"`}, want: cpu},
+		"nested loops": {template: `{{ range until 100000 }}{{ range until 100000 }}{{ end }}{{ end }}`, want: cpu},
+		"loop in tpl":  {template: `{{ tpl "{{ range 1000000000000 }}{{ end }}" . }}`, want: cpu},
+		"tpl that calls itself": {template: `{{ tpl .Values.a . }}`,
+			files: map[string]string{"values.yaml": `a: "{{ tpl .Values.a . }}"`}, want: cpu},
 		"copy of cyclic values":     {template: `{{ $_ := set .Values "all" .Values }}{{ deepCopy .Values }}`, want: cpu},
 		"doubling list":             {template: doubling("list 1", "concat"), want: cpu},
 		"doubling text":             {template: doubling(`"xxxxxxxx"`, "cat"), want: memory},
@@ -44,10 +45,12 @@ func TestChartLimits(t *testing.T) {
 		"long error":                {template: `{{ fail (repeat 1000000 "x") }}`, want: "x..."},
 		"include that calls itself": {template: `{{ define "a" }}{{ include "a" . }}{{ end }}{{ include "a" . }}`, want: "x.yaml"},
 		"nested brackets":           {template: strings.Repeat("[", 100_000), want: "x.yaml"},
-		"nested YAML aliases":       {files: map[string]string{"values.yaml": "a: &a [x, x, x, x, x, x, x, x, x]\n" + aliases("abcdefghij")}, want: "excessive aliasing"},
-		"large values":              {files: map[string]string{"values.yaml": strings.Repeat("#", maxValuesSize+1)}, want: "limit of 8 MiB"},
+		"nested YAML aliases": {files: map[string]string{"values.yaml": "a: &a [x, x, x, x, x, x, x, x, x]\n" + aliases("abcdefghij")},
+			want: "excessive aliasing"},
+		"large values": {files: map[string]string{"values.yaml": strings.Repeat("#", maxValuesSize+1)}, want: "limit of 8 MiB"},
 		"Applications that multiply": {
-			template: `{{ range until 2 }}{{ "---\n" }}` + app(`"{{ $.Release.Name }}{{ . }}"`, "path: bad") + "\n{{ end }}", want: "2000 of its releases create Applications",
+			template: `{{ range until 2 }}{{ "---\n" }}` + app(`"{{ $.Release.Name }}{{ . }}"`, "path: bad") + "\n{{ end }}",
+			want:     "2000 of its releases create Applications",
 		},
 		"nested archives": {files: map[string]string{"charts/sub.tgz": nestedArchives(t, 80)}, want: memory},
 	} {
@@ -64,7 +67,8 @@ func TestChartLimits(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := texts(s.Objects.Problems); len(got) != 1 || !strings.HasPrefix(got[0], "bad/") || !strings.Contains(got[0], c.want) || strings.Contains(got[0], "\n") {
+			if got := texts(s.Objects.Problems); len(got) != 1 || !strings.HasPrefix(got[0], "bad/") ||
+				!strings.Contains(got[0], c.want) || strings.Contains(got[0], "\n") {
 				t.Errorf("problems %q, want %s", got, c.want)
 			}
 			if got := names(s.Objects); len(got) != 1 {
@@ -148,7 +152,8 @@ func TestUsageOfAllReleasesIsLimited(t *testing.T) {
 func aliases(names string) string {
 	var out strings.Builder
 	for i := 1; i < len(names); i++ {
-		out.WriteString(names[i:i+1] + ": &" + names[i:i+1] + " [" + strings.TrimSuffix(strings.Repeat("*"+names[i-1:i]+", ", 9), ", ") + "]\n")
+		out.WriteString(names[i:i+1] + ": &" + names[i:i+1] + " [" + strings.TrimSuffix(strings.Repeat("*"+names[i-1:i]+", ", 9), ", ") +
+			"]\n")
 	}
 	return out.String()
 }
@@ -156,13 +161,17 @@ func aliases(names string) string {
 // A chart that exceeds a limit is not rendered again for each of its services.
 func TestChartOverALimitIsNotRenderedAgain(t *testing.T) {
 	t.Parallel()
-	files := mergeFiles(shop(), map[string]string{"base/templates/x.yaml": "{{ range until 100000 }}{{ range until 100000 }}{{ end }}{{ end }}", "x/x.yaml": plain("till")})
-	s, err := Read(t.Context(), []string{"base", "x"}, Options{Dir: write(t, files), Values: []string{"services/*/values.yaml"}, Timeout: 300 * time.Millisecond})
+	files := mergeFiles(shop(), map[string]string{"base/templates/x.yaml": "{{ range until 100000 }}{{ range until 100000 }}{{ end }}{{ end }}",
+		"x/x.yaml": plain("till")})
+	s, err := Read(t.Context(), []string{"base", "x"},
+		Options{Dir: write(t, files), Values: []string{"services/*/values.yaml"}, Timeout: 300 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := "and 309 more: it needs more than the limit of 300ms of CPU time"
-	if got := texts(s.Objects.Problems); len(got) != 1 || !strings.HasPrefix(got[0], "base/Chart.yaml: cannot be rendered with services/s000/values.yaml ") || !strings.Contains(got[0], want) {
+	if got := texts(s.Objects.Problems); len(got) != 1 ||
+		!strings.HasPrefix(got[0], "base/Chart.yaml: cannot be rendered with services/s000/values.yaml ") ||
+		!strings.Contains(got[0], want) {
 		t.Errorf("problems %q", got)
 	}
 }
@@ -181,7 +190,8 @@ func TestLinksAndPipesInAChart(t *testing.T) {
 	if err != nil || len(s.Objects.Rollouts) != 1 {
 		t.Errorf("%+v, %v", s, err)
 	}
-	if _, err := Read(t.Context(), []string{"base"}, Options{Dir: dir, Values: []string{"values"}}); err == nil || !strings.Contains(err.Error(), "values file values: is no regular file") {
+	if _, err := Read(t.Context(), []string{"base"}, Options{Dir: dir, Values: []string{"values"}}); err == nil ||
+		!strings.Contains(err.Error(), "values file values: is no regular file") {
 		t.Error(err)
 	}
 }

@@ -101,7 +101,8 @@ func onlyTemplate(of *chart.Chart, template string) *chart.Chart {
 	out := *of
 	out.Templates = nil
 	for _, f := range of.Templates {
-		if name := path.Join(of.ChartFullPath(), f.Name); name == template || strings.HasPrefix(path.Base(name), "_") || bytes.Contains(f.Data, []byte("define")) {
+		if name := path.Join(of.ChartFullPath(), f.Name); name == template || strings.HasPrefix(path.Base(name), "_") ||
+			bytes.Contains(f.Data, []byte("define")) {
 			out.Templates = append(out.Templates, f)
 		}
 	}

@@ -56,20 +56,25 @@ func TestFieldsOfAChartHaveTheirValues(t *testing.T) {
 		{"s100", "spec.strategy.canary.steps", "base/values.yaml: steps: (canary.steps) shared"},
 		{"s000", "spec.strategy.canary.steps", "services/s000/values.yaml: steps: [{setWeight: 100}] (canary.steps)"},
 		{"s002", "spec.strategy.canary.steps", "services/s002/values.yaml: steps: [] (canary.steps)"},
-		{"s001", "spec.strategy.canary.steps[1].setWeight", "services/s001/values.yaml: steps: [{setWeight: 10}, {setWeight: 50}, {setWeight: 100}] (canary.steps[1].setWeight)"},
+		{"s001", "spec.strategy.canary.steps[1].setWeight",
+			"services/s001/values.yaml: steps: [{setWeight: 10}, {setWeight: 50}, {setWeight: 100}] (canary.steps[1].setWeight)"},
 		{"s100", "spec.strategy.canary.steps[2].setWeight", "base/values.yaml: - setWeight: 100 (canary.steps[2].setWeight) shared"},
 		{"s100", "spec.replicas", "services/s100/values.yaml: replicas: 2 (replicas)"},
-		{"s100", "spec.strategy.canary.minPodsPerReplicaSet", "base/values.yaml: minPodsPerReplicaSet: 2 (canary.minPodsPerReplicaSet) shared"},
-		{"s001", "spec.strategy.canary.minPodsPerReplicaSet", "services/s001/values.yaml: minPodsPerReplicaSet: 1 (canary.minPodsPerReplicaSet)"},
+		{"s100", "spec.strategy.canary.minPodsPerReplicaSet",
+			"base/values.yaml: minPodsPerReplicaSet: 2 (canary.minPodsPerReplicaSet) shared"},
+		{"s001", "spec.strategy.canary.minPodsPerReplicaSet",
+			"services/s001/values.yaml: minPodsPerReplicaSet: 1 (canary.minPodsPerReplicaSet)"},
 		// The template omits the field if the value is 0.
-		{"s000", "spec.strategy.canary.minPodsPerReplicaSet", "services/s000/values.yaml: minPodsPerReplicaSet: 0 (canary.minPodsPerReplicaSet)"},
+		{"s000", "spec.strategy.canary.minPodsPerReplicaSet",
+			"services/s000/values.yaml: minPodsPerReplicaSet: 0 (canary.minPodsPerReplicaSet)"},
 		{"s100", "spec.rollbackWindow", "base/values.yaml: rollbackWindow: (rollbackWindow) shared"},
 		{"s100", "spec.rollbackWindow.revisions", "base/values.yaml: revisions: 3 (rollbackWindow.revisions) shared"},
 		{"s100", "spec.template.spec.containers[0].image", "services/s100/values.yaml: tag: v100 (image.tag)"},
 		// A field that no value affects is traced to the template.
 		{"s100", "spec.revisionHistoryLimit", "base/templates/rollout.yaml: revisionHistoryLimit: 5 (spec.revisionHistoryLimit) shared"},
 		{"s100", "spec.strategy.canary.dynamicStableScale", "base/templates/rollout.yaml: canary: (spec.strategy.canary) shared"},
-		{"s100", "spec.strategy.canary.canaryService", `base/templates/rollout.yaml: canaryService: {{ include "base.name" . }}-canary (spec.strategy.canary.canaryService) shared`},
+		{"s100", "spec.strategy.canary.canaryService",
+			`base/templates/rollout.yaml: canaryService: {{ include "base.name" . }}-canary (spec.strategy.canary.canaryService) shared`},
 	} {
 		if got := describeOrigin(t, dir, s.Origin(rollout(t, s.Objects, c.service), c.field)); got != c.want {
 			t.Errorf("%s of %s: %s, want %s", c.field, c.service, got, c.want)
@@ -114,7 +119,9 @@ func TestChartsBelowOthersHaveTheirValues(t *testing.T) {
 			},
 		},
 		"a values file": {
-			mergeFiles(below, service("web", "x"), map[string]string{"prod.yaml": "base:\n  canary:\n    steps:\n    - setWeight: 30\n    - setWeight: 60\n"}), []string{"prod.yaml"}, map[string]string{
+			mergeFiles(below, service("web", "x"),
+				map[string]string{"prod.yaml": "base:\n  canary:\n    steps:\n    - setWeight: 30\n    - setWeight: 60\n"}),
+			[]string{"prod.yaml"}, map[string]string{
 				steps:                   "prod.yaml: steps: (base.canary.steps)",
 				steps + "[1].setWeight": "prod.yaml: - setWeight: 60 (base.canary.steps[1].setWeight)",
 				steps + "[1].pause":     "prod.yaml: - setWeight: 60 (base.canary.steps[1])",
@@ -136,16 +143,18 @@ func TestChartsBelowOthersHaveTheirValues(t *testing.T) {
 		},
 		"globals": {
 			mergeFiles(below, service("web", "x"), map[string]string{
-				"web/values.yaml":                        "global:\n  canary:\n    steps: [{setWeight: 3}, {setWeight: 4}]\n",
-				"web/charts/base/templates/rollout.yaml": strings.Replace(base["base/templates/rollout.yaml"], ".Values.canary.steps", ".Values.global.canary.steps", 1),
+				"web/values.yaml": "global:\n  canary:\n    steps: [{setWeight: 3}, {setWeight: 4}]\n",
+				"web/charts/base/templates/rollout.yaml": strings.Replace(base["base/templates/rollout.yaml"],
+					".Values.canary.steps", ".Values.global.canary.steps", 1),
 			}), nil, map[string]string{
 				steps: "web/values.yaml: steps: [{setWeight: 3}, {setWeight: 4}] (global.canary.steps)",
 			},
 		},
 		"imported values": {
 			mergeFiles(below, map[string]string{
-				"web/Chart.yaml":                         "apiVersion: v2\nname: web\nversion: 1.0.0\ndependencies:\n- {name: base, version: 3.x.x, repository: x, import-values: [{child: canary, parent: shared.canary}]}\n",
-				"web/templates/rollout.yaml":             strings.Replace(plain("web"), "steps:\n      - setWeight: 5\n      - setWeight: 100\n", "steps: {{ toJson .Values.shared.canary.steps }}\n", 1),
+				"web/Chart.yaml": "apiVersion: v2\nname: web\nversion: 1.0.0\ndependencies:\n- {name: base, version: 3.x.x, repository: x, import-values: [{child: canary, parent: shared.canary}]}\n",
+				"web/templates/rollout.yaml": strings.Replace(plain("web"),
+					"steps:\n      - setWeight: 5\n      - setWeight: 100\n", "steps: {{ toJson .Values.shared.canary.steps }}\n", 1),
 				"web/charts/base/templates/rollout.yaml": "",
 			}), nil, map[string]string{
 				steps: "web/charts/base/values.yaml: steps: (canary.steps)",
@@ -153,11 +162,12 @@ func TestChartsBelowOthersHaveTheirValues(t *testing.T) {
 		},
 		"a library": {
 			map[string]string{
-				"lib/Chart.yaml":             "apiVersion: v2\nname: lib\nversion: 1.0.0\ntype: library\n",
-				"lib/templates/_rollout.tpl": "{{- define \"lib.rollout\" }}\n" + strings.Replace(plain("web"), "setWeight: 5", "setWeight: {{ .Values.first }}", 1) + "{{- end }}\n",
-				"web/Chart.yaml":             "apiVersion: v2\nname: web\nversion: 1.0.0\ndependencies: [{name: lib, version: 1.x.x, repository: 'file://../lib'}]\n",
-				"web/values.yaml":            "first: 12\n",
-				"web/templates/all.yaml":     "{{- include \"lib.rollout\" . }}\n",
+				"lib/Chart.yaml": "apiVersion: v2\nname: lib\nversion: 1.0.0\ntype: library\n",
+				"lib/templates/_rollout.tpl": "{{- define \"lib.rollout\" }}\n" +
+					strings.Replace(plain("web"), "setWeight: 5", "setWeight: {{ .Values.first }}", 1) + "{{- end }}\n",
+				"web/Chart.yaml":         "apiVersion: v2\nname: web\nversion: 1.0.0\ndependencies: [{name: lib, version: 1.x.x, repository: 'file://../lib'}]\n",
+				"web/values.yaml":        "first: 12\n",
+				"web/templates/all.yaml": "{{- include \"lib.rollout\" . }}\n",
 			}, nil, map[string]string{
 				steps + "[0].setWeight": "web/values.yaml: first: 12 (first)",
 				steps + "[1].setWeight": "lib/templates/_rollout.tpl: - setWeight: 100 (spec.strategy.canary.steps[1].setWeight)",
@@ -211,14 +221,17 @@ func TestCopiesOfAChartAreOne(t *testing.T) {
 	for name, text := range base {
 		unpacked["till/charts/"+name] = text
 	}
-	services := mergeFiles(service("cart", "x"), service("till", "x"), service("web", "x"), unpacked, map[string]string{"cart/charts/base-3.0.13.tgz": packed(t), "web/charts/base-3.0.13.tgz": packed(t)})
+	services := mergeFiles(service("cart", "x"), service("till", "x"), service("web", "x"), unpacked,
+		map[string]string{"cart/charts/base-3.0.13.tgz": packed(t), "web/charts/base-3.0.13.tgz": packed(t)})
 	for name, c := range map[string]struct {
 		files map[string]string
 		want  Origin
 	}{
-		"copies alone":         {services, Origin{File: "cart/charts/base-3.0.13.tgz/values.yaml", Line: 13, Field: "canary.steps", Shared: true}},
-		"beside their source":  {mergeFiles(services, base), Origin{File: "base/values.yaml", Line: 13, Field: "canary.steps", Shared: true}},
-		"beside a later state": {mergeFiles(services, base, map[string]string{"base/values.yaml": "\n" + base["base/values.yaml"]}), Origin{File: "cart/charts/base-3.0.13.tgz/values.yaml", Line: 13, Field: "canary.steps", Shared: true}},
+		"copies alone": {services, Origin{File: "cart/charts/base-3.0.13.tgz/values.yaml", Line: 13, Field: "canary.steps", Shared: true}},
+		"beside their source": {mergeFiles(services, base),
+			Origin{File: "base/values.yaml", Line: 13, Field: "canary.steps", Shared: true}},
+		"beside a later state": {mergeFiles(services, base, map[string]string{"base/values.yaml": "\n" + base["base/values.yaml"]}),
+			Origin{File: "cart/charts/base-3.0.13.tgz/values.yaml", Line: 13, Field: "canary.steps", Shared: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

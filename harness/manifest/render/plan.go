@@ -32,7 +32,8 @@ type planner struct {
 }
 
 func newPlanner(o Options, c *chartCache, found *manifest.Parsed) *planner {
-	p := &planner{Options: o, charts: c, found: found, files: map[string]*values{}, taken: map[string]bool{}, seen: map[string]bool{}, names: map[string]bool{}}
+	p := &planner{Options: o, charts: c, found: found, files: map[string]*values{}, taken: map[string]bool{},
+		seen: map[string]bool{}, names: map[string]bool{}}
 	p.stages = []func() error{
 		func() error {
 			p.load()
@@ -53,7 +54,8 @@ const maxRounds = 20
 // next returns the next batch of renderings, or nil when all are done.
 func (p *planner) next() ([]*rendering, error) {
 	if p.rounds++; p.rounds > maxRounds && len(p.planned) > 0 {
-		p.found.Problems = append(p.found.Problems, manifest.Remark{Place: p.planned[0].with, Text: "is not rendered: Applications make others without an end"})
+		p.found.Problems = append(p.found.Problems,
+			manifest.Remark{Place: p.planned[0].with, Text: "is not rendered: Applications make others without an end"})
 		p.planned = nil
 	}
 	for len(p.planned) == 0 && len(p.stages) > 0 {
@@ -77,7 +79,8 @@ func (p *planner) load() {
 			p.taken[p.charts.repo.RealPath(beside)] = true
 		}
 		if l.err != nil {
-			p.found.Problems = append(p.found.Problems, manifest.Remark{Place: path.Join(dir, chartFile), Text: "the chart cannot be loaded: " + oneLine(l.err)})
+			p.found.Problems = append(p.found.Problems,
+				manifest.Remark{Place: path.Join(dir, chartFile), Text: "the chart cannot be loaded: " + oneLine(l.err)})
 		} else if l.chart.Metadata.Type != "library" {
 			p.free = append(p.free, l)
 		}
@@ -108,7 +111,8 @@ func (p *planner) planUnclaimed(which func(*loadedChart) bool) error {
 	}
 	outside := func(file string) bool { return p.owner(file) == "" }
 	if len(p.free) > 1 && slices.ContainsFunc(all, func(s fileSet) bool { return slices.ContainsFunc(s.matched, outside) }) {
-		return fmt.Errorf("values files with wildcards are for one chart, and there are %d, such as %s and %s: name the one that is meant", len(p.free), p.free[0].dir, p.free[1].dir)
+		return fmt.Errorf("values files with wildcards are for one chart, and there are %d, such as %s and %s: name the one that is meant",
+			len(p.free), p.free[0].dir, p.free[1].dir)
 	}
 	for _, l := range p.free {
 		if !which(l) {
@@ -140,7 +144,9 @@ func (p *planner) reportUnusedValues() {
 			}
 		}
 		if len(left) > 0 {
-			p.found.Unavailable = append(p.found.Unavailable, manifest.Remark{Place: path.Join(dir, chartFile), Text: "the chart is not rendered with " + strings.Join(left, ", ") + ": name with --values what it is deployed with"})
+			p.found.Unavailable = append(p.found.Unavailable,
+				manifest.Remark{Place: path.Join(dir, chartFile), Text: "the chart is not rendered with " +
+					strings.Join(left, ", ") + ": name with --values what it is deployed with"})
 		}
 	}
 }

@@ -43,7 +43,8 @@ func texts(remarks []manifest.Remark) []string {
 // service returns a chart that depends on the base chart.
 func service(name, repository string) map[string]string {
 	return map[string]string{
-		name + "/Chart.yaml":  "apiVersion: v2\nname: " + name + "\nversion: 1.0.0\ndependencies:\n- name: base\n  version: 3.x.x\n  repository: " + repository + "\n",
+		name + "/Chart.yaml": "apiVersion: v2\nname: " + name +
+			"\nversion: 1.0.0\ndependencies:\n- name: base\n  version: 3.x.x\n  repository: " + repository + "\n",
 		name + "/values.yaml": "base:\n  replicas: 7\n",
 	}
 }
@@ -67,7 +68,8 @@ func TestWhatIsRendered(t *testing.T) {
 			files: base, options: Options{Release: "cart", Namespace: "shop"}, want: []string{"shop/cart base/Chart.yaml:1"},
 		},
 		"manifests beside a chart": {
-			files: mergeFiles(base, map[string]string{"x/till.yaml": plain("till")}), want: []string{"default/base base/Chart.yaml:1", "default/till x/till.yaml:1"},
+			files: mergeFiles(base, map[string]string{"x/till.yaml": plain("till")}),
+			want:  []string{"default/base base/Chart.yaml:1", "default/till x/till.yaml:1"},
 		},
 		"several values files in order": {
 			files:   mergeFiles(base, map[string]string{"a.yaml": "name: a\n", "b.yaml": "name: b\n"}),
@@ -90,10 +92,12 @@ func TestWhatIsRendered(t *testing.T) {
 			unseen: []string{"base/Chart.yaml: the chart is not rendered with values-prod.yaml, values-stage.yaml: name with --values what it is deployed with"},
 		},
 		"a schema that would have to be fetched": {
-			files: mergeFiles(base, map[string]string{"base/values.schema.json": `{"$ref": "https://schemas.example.invalid/x.json"}`}), want: []string{"default/base base/Chart.yaml:1"},
+			files: mergeFiles(base, map[string]string{"base/values.schema.json": `{"$ref": "https://schemas.example.invalid/x.json"}`}),
+			want:  []string{"default/base base/Chart.yaml:1"},
 		},
 		"a broken template": {
-			files:    mergeFiles(base, map[string]string{"base/templates/x.yaml": "a: 1\nb: {{ fail \"name is missing\" }}\n", "x.yaml": plain("till")}),
+			files: mergeFiles(base,
+				map[string]string{"base/templates/x.yaml": "a: 1\nb: {{ fail \"name is missing\" }}\n", "x.yaml": plain("till")}),
 			want:     []string{"default/till x.yaml:1"},
 			problems: []string{"base/templates/x.yaml:2: cannot be rendered: name is missing"},
 		},
@@ -134,8 +138,9 @@ func TestWhatIsRendered(t *testing.T) {
 func TestWildcardsMakeRenderings(t *testing.T) {
 	t.Parallel()
 	dir := write(t, mergeFiles(base, map[string]string{
-		"all.yaml": "replicas: 4\n", "services/cart/values.yaml": "{}\n", "services/cart/prod.yaml": "name: cart-live\n", "services/till/values.yaml": "{}\n",
-		"env/prod/cart.yaml": "{}\n", "env/stage/cart.yaml": "{}\n", "env/prod/till.yaml": "{}\n", "env/prod/bare.yaml": "{}\n",
+		"all.yaml": "replicas: 4\n", "services/cart/values.yaml": "{}\n", "services/cart/prod.yaml": "name: cart-live\n",
+		"services/till/values.yaml": "{}\n",
+		"env/prod/cart.yaml":        "{}\n", "env/stage/cart.yaml": "{}\n", "env/prod/till.yaml": "{}\n", "env/prod/bare.yaml": "{}\n",
 	}))
 	for name, c := range map[string]struct {
 		values []string
@@ -151,7 +156,8 @@ func TestWildcardsMakeRenderings(t *testing.T) {
 		},
 		"one an environment and service": {
 			[]string{"services/{release}/values.yaml", "env/{namespace}/{release}.yaml"},
-			[]string{"prod/bare env/prod/bare.yaml:1", "prod/cart env/prod/cart.yaml:1", "prod/till env/prod/till.yaml:1", "stage/cart env/stage/cart.yaml:1"},
+			[]string{"prod/bare env/prod/bare.yaml:1", "prod/cart env/prod/cart.yaml:1", "prod/till env/prod/till.yaml:1",
+				"stage/cart env/stage/cart.yaml:1"},
 		},
 		"directories of any depth": {
 			[]string{"env/**/cart.yaml"},
@@ -174,7 +180,8 @@ func TestWildcardsMakeRenderings(t *testing.T) {
 // Invalid arguments produce a one-line error.
 func TestInvalidArguments(t *testing.T) {
 	t.Parallel()
-	dir := write(t, mergeFiles(base, service("web", "x"), map[string]string{"x.yaml": plain("till"), "bad.yaml": "a: [\n", "services/cart/values.yaml": "{}\n"}))
+	dir := write(t, mergeFiles(base, service("web", "x"),
+		map[string]string{"x.yaml": plain("till"), "bad.yaml": "a: [\n", "services/cart/values.yaml": "{}\n"}))
 	if err := os.Mkdir(filepath.Join(dir, "empty"), 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -182,12 +189,14 @@ func TestInvalidArguments(t *testing.T) {
 		paths, values []string
 		want          string
 	}{
-		"no such path":            {[]string{"gone"}, nil, "gone: no such file or directory"},
-		"nothing to check":        {[]string{"empty"}, nil, "the fleet has no Rollout"},
-		"a chart without one":     {[]string{"web"}, nil, "no chart makes a Rollout with these values, of 1 that were rendered; the fleet has no Rollout"},
-		"no such values":          {[]string{"base"}, []string{"gone.yaml"}, "values file gone.yaml: no such file or directory"},
-		"no file that fits":       {[]string{"base"}, []string{"services/*/gone.yaml"}, "values file services/*/gone.yaml: no file fits"},
-		"no directory that fits":  {[]string{"base"}, []string{"gone/*/values.yaml"}, "values file gone/*/values.yaml: no such file or directory"},
+		"no such path":     {[]string{"gone"}, nil, "gone: no such file or directory"},
+		"nothing to check": {[]string{"empty"}, nil, "the fleet has no Rollout"},
+		"a chart without one": {[]string{"web"}, nil,
+			"no chart makes a Rollout with these values, of 1 that were rendered; the fleet has no Rollout"},
+		"no such values":    {[]string{"base"}, []string{"gone.yaml"}, "values file gone.yaml: no such file or directory"},
+		"no file that fits": {[]string{"base"}, []string{"services/*/gone.yaml"}, "values file services/*/gone.yaml: no file fits"},
+		"no directory that fits": {[]string{"base"}, []string{"gone/*/values.yaml"},
+			"values file gone/*/values.yaml: no such file or directory"},
 		"values that are no YAML": {[]string{"base"}, []string{"bad.yaml"}, "values file bad.yaml: cannot unmarshal"},
 		"values without a chart":  {[]string{"x.yaml"}, []string{"bad.yaml"}, "there is no chart to render with them"},
 		"values for which chart":  {[]string{"."}, []string{"services/*/values.yaml"}, "there are 2, such as base and web: name the one"},

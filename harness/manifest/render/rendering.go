@@ -46,7 +46,8 @@ var capabilities = &common.Capabilities{
 	KubeVersion: common.KubeVersion{Version: "v1.34.0", Major: "1", Minor: "34"},
 	HelmVersion: common.DefaultCapabilities.HelmVersion,
 	APIVersions: slices.Concat(common.DefaultVersionSet, common.VersionSet{
-		"argoproj.io/v1alpha1", "argoproj.io/v1alpha1/Rollout", "argoproj.io/v1alpha1/AnalysisTemplate", "argoproj.io/v1alpha1/ClusterAnalysisTemplate",
+		"argoproj.io/v1alpha1", "argoproj.io/v1alpha1/Rollout", "argoproj.io/v1alpha1/AnalysisTemplate",
+		"argoproj.io/v1alpha1/ClusterAnalysisTemplate",
 		"networking.istio.io/v1", "networking.istio.io/v1/VirtualService", "networking.istio.io/v1/DestinationRule",
 		"networking.istio.io/v1beta1", "networking.istio.io/v1beta1/VirtualService", "networking.istio.io/v1beta1/DestinationRule",
 		"networking.istio.io/v1alpha3", "networking.istio.io/v1alpha3/VirtualService", "networking.istio.io/v1alpha3/DestinationRule",
@@ -98,7 +99,8 @@ func (r *rendering) objects() ([]output, error) {
 			objects = append(objects, out[len(out)-1].objects...)
 		}
 	}
-	r.chart.usage.addOutput(outputSize(files), len(objects), slices.ContainsFunc(objects, func(o manifest.Object) bool { return isArgo(o, "Application") }))
+	r.chart.usage.addOutput(outputSize(files), len(objects),
+		slices.ContainsFunc(objects, func(o manifest.Object) bool { return isArgo(o, "Application") }))
 	return out, nil
 }
 
@@ -110,7 +112,8 @@ func (r *rendering) output(name, text string) output {
 	}
 	if len(found.Problems) > 0 {
 		first := found.Problems[0]
-		out.err = &templateError{r.templateFile(name), fmt.Sprintf("line %s of what it gives: %s", strings.TrimPrefix(first.Place, name+":"), first.Text)}
+		out.err = &templateError{r.templateFile(name),
+			fmt.Sprintf("line %s of what it gives: %s", strings.TrimPrefix(first.Place, name+":"), first.Text)}
 	}
 	return out
 }

@@ -12,8 +12,10 @@ import (
 func TestMarksChangeNothing(t *testing.T) {
 	t.Parallel()
 	pieces := []string{
-		"\n", "  ", "a: 1\n", "- b:\n", "text", "{{ . }}", "{{- . }}", "{{ . -}}", "{{- . -}}", "{{- /* a: range */ -}}", "{{ `range }}` }}", "{{/* c */}}",
-		"{{ range list }}", "{{- range list }}", "{{ range list -}}", "{{- range list -}}", "{{ if . }}", "{{- if . -}}", "{{ with . -}}", "{{ else }}", "{{- else -}}", "{{ end }}", "{{- end }}", "{{ end -}}", "{{- end -}}",
+		"\n", "  ", "a: 1\n", "- b:\n", "text", "{{ . }}", "{{- . }}", "{{ . -}}", "{{- . -}}", "{{- /* a: range */ -}}",
+		"{{ `range }}` }}", "{{/* c */}}",
+		"{{ range list }}", "{{- range list }}", "{{ range list -}}", "{{- range list -}}", "{{ if . }}",
+		"{{- if . -}}", "{{ with . -}}", "{{ else }}", "{{- else -}}", "{{ end }}", "{{- end }}", "{{ end -}}", "{{- end -}}",
 	}
 	run := func(text string) string {
 		parsed, err := template.New("x").Funcs(template.FuncMap{"list": func() []int { return []int{1, 2} }}).Parse(text)
@@ -30,7 +32,8 @@ func TestMarksChangeNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := strings.Join(rapid.SliceOfN(rapid.SampledFrom(pieces), 1, 12).Draw(t, "pieces"), "")
 		// Close exactly the open blocks.
-		open := strings.Count(text, "range list") + strings.Count(text, "if .") + strings.Count(text, "with .") - strings.Count(text, "end ")
+		open := strings.Count(text, "range list") + strings.Count(text, "if .") +
+			strings.Count(text, "with .") - strings.Count(text, "end ")
 		text += strings.Repeat("{{ end }}", max(0, open))
 		if _, err := template.New("x").Funcs(template.FuncMap{"list": func() []int { return nil }}).Parse(text); err != nil {
 			return

@@ -62,7 +62,8 @@ func (w *walk) visit(name string, entry fs.DirEntry) error {
 		return nil
 	}
 	if w.entries, w.size = w.entries+1, w.size+info.Size(); w.entries > maxChartFiles || w.size > maxChartSize {
-		return fmt.Errorf("it exceeds the limit of %d files or %d MiB; list what is not part of the chart in .helmignore", maxChartFiles, maxChartSize>>20)
+		return fmt.Errorf("it exceeds the limit of %d files or %d MiB; list what is not part of the chart in .helmignore",
+			maxChartFiles, maxChartSize>>20)
 	}
 	if info.IsDir() {
 		return w.files(name)

@@ -45,7 +45,8 @@ func BenchmarkChecker(b *testing.B) {
 		c := NewChecker(s, ReplicaSet{Name: "v1", Created: 1, Replicas: 10, Pods: 10, Available: 10, Desired: 10, Max: 13})
 		for _, r := range trace.Rows {
 			for i, v := range r.Versions {
-				e := Event{ReplicaSet: ReplicaSet{Name: v.Name, Created: int64(i), Replicas: v.Replicas, Pods: v.Pods, Available: v.Available, Desired: 10, Max: 13}}
+				e := Event{ReplicaSet: ReplicaSet{Name: v.Name, Created: int64(i), Replicas: v.Replicas,
+					Pods: v.Pods, Available: v.Available, Desired: 10, Max: 13}}
 				_ = c.Observe(e)
 				versions++
 			}

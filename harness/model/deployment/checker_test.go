@@ -209,7 +209,8 @@ func TestCheckerRejectsASizeAboveAllBounds(t *testing.T) {
 // up sets up a fully available v1 and applies an update to v2.
 func updating(replicas int) (*Checker, func(name string, replicas, pods, available int) error) {
 	s := Spec{Replicas: replicas, Surge: Percent(25), Unavailable: Percent(25), Template: "v1"}
-	c := NewChecker(s, ReplicaSet{Name: "v1", Created: 1, Replicas: replicas, Pods: replicas, Available: replicas, Desired: replicas, Max: s.MaxTotal()})
+	c := NewChecker(s, ReplicaSet{Name: "v1", Created: 1, Replicas: replicas, Pods: replicas, Available: replicas,
+		Desired: replicas, Max: s.MaxTotal()})
 	s.Template = "v2"
 	if err := c.SpecChanged(s); err != nil {
 		panic(err)
@@ -219,7 +220,8 @@ func updating(replicas int) (*Checker, func(name string, replicas, pods, availab
 		if name == "v2" {
 			created = 2
 		}
-		return c.Observe(Event{ReplicaSet: ReplicaSet{Name: name, Created: created, Replicas: n, Pods: pods, Available: available, Desired: replicas, Max: s.MaxTotal()}})
+		return c.Observe(Event{ReplicaSet: ReplicaSet{Name: name, Created: created, Replicas: n, Pods: pods,
+			Available: available, Desired: replicas, Max: s.MaxTotal()}})
 	}
 }
 
@@ -229,12 +231,14 @@ func TestCheckerNamesTheIllegalWrite(t *testing.T) {
 		events [][4]int // version, replicas, pods, available; the last one is illegal
 		want   string
 	}{
-		{"created too large", [][4]int{{2, 4, 0, 0}}, "v2 created with 4: with 10 wanted, 3 surge, 2 unavailable, old v1 10 (10 available), no v2 yet the model allows v2 → 3, v1 → 8"},
+		{"created too large", [][4]int{{2, 4, 0, 0}},
+			"v2 created with 4: with 10 wanted, 3 surge, 2 unavailable, old v1 10 (10 available), no v2 yet the model allows v2 → 3, v1 → 8"},
 		{"old one first", [][4]int{{1, 8, 10, 10}}, "v1 10 → 8: "},
 		{"one too many", [][4]int{{2, 3, 0, 0}, {1, 7, 10, 10}}, "v1 10 → 7: "},
 		{"further than the fencepost", [][4]int{{2, 3, 0, 0}, {1, 8, 10, 10}, {2, 6, 0, 0}},
 			"v2 3 → 6: with 10 wanted, 3 surge, 2 unavailable, old v1 8 (10 available), new v2 3 (0 available) the model allows v2 → 5"},
-		{"before the new pod", [][4]int{{2, 3, 0, 0}, {1, 8, 10, 10}, {1, 8, 8, 8}, {2, 5, 0, 0}, {2, 5, 5, 0}, {1, 7, 8, 8}}, "v1 8 → 7: "},
+		{"before the new pod", [][4]int{{2, 3, 0, 0}, {1, 8, 10, 10}, {1, 8, 8, 8}, {2, 5, 0, 0}, {2, 5, 5, 0}, {1, 7, 8, 8}},
+			"v1 8 → 7: "},
 		{"for two pods where there is one", [][4]int{{2, 3, 0, 0}, {1, 8, 10, 10}, {1, 8, 8, 8}, {2, 5, 0, 0}, {2, 5, 5, 1}, {1, 6, 8, 8}},
 			"v1 8 → 6: with 10 wanted, 3 surge, 2 unavailable, old v1 8 (8 available), new v2 5 (1 available) the model allows v1 → 7"},
 	} {
@@ -283,7 +287,8 @@ func TestCheckerAcceptsTwoWritesInOneReconcile(t *testing.T) {
 		ReplicaSet{Name: "v1", Created: 1, Replicas: 10, Pods: 10, Available: 9, Desired: 10, Max: 10},
 		ReplicaSet{Name: "v2", Created: 2, Desired: 10, Max: 10})
 	for _, n := range []int{9, 8} {
-		if err := c.Observe(Event{ReplicaSet: ReplicaSet{Name: "v1", Created: 1, Replicas: n, Pods: 10, Available: 9, Desired: 10, Max: 10}}); err != nil {
+		if err := c.Observe(Event{ReplicaSet: ReplicaSet{Name: "v1", Created: 1, Replicas: n, Pods: 10,
+			Available: 9, Desired: 10, Max: 10}}); err != nil {
 			t.Fatal(err)
 		}
 	}

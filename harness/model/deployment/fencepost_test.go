@@ -34,7 +34,8 @@ func TestFencepostsMatchIntOrString(t *testing.T) {
 						wantU = 1
 					}
 					if s, u := Fenceposts(replicas, surge, unavailable); s != wantS || u != wantU {
-						t.Errorf("%d replicas, surge %s, unavailable %s: %d and %d, want %d and %d", replicas, surge, unavailable, s, u, wantS, wantU)
+						t.Errorf("%d replicas, surge %s, unavailable %s: %d and %d, want %d and %d", replicas,
+							surge, unavailable, s, u, wantS, wantU)
 						return
 					}
 				}

@@ -67,7 +67,8 @@ func agreesWith(t *testing.T, oracle string) {
 			}
 		}
 	}
-	for _, rule := range []Rule{RuleCreate, RuleNew, RuleUnhealthy, RuleOld, RuleProportional, RuleOnly, RuleSaturated, RuleRecreateDown, RuleRecreateUp} {
+	for _, rule := range []Rule{RuleCreate, RuleNew, RuleUnhealthy, RuleOld, RuleProportional, RuleOnly,
+		RuleSaturated, RuleRecreateDown, RuleRecreateUp} {
 		if rules[rule] < 50 {
 			t.Errorf("%s was compared in %d writes only", rule, rules[rule])
 		}

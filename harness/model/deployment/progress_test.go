@@ -51,10 +51,12 @@ func TestProgressIsMorePodsOrFewerOldOnes(t *testing.T) {
 			t.Errorf("%s: %t", tt.name, got)
 		}
 	}
-	if !Complete(5, Status{5, 5, 5, 5}) || Complete(5, Status{6, 5, 6, 6}) || Complete(5, Status{5, 5, 5, 4}) || Complete(5, Status{5, 1, 5, 5}) {
+	if !Complete(5, Status{5, 5, 5, 5}) || Complete(5, Status{6, 5, 6, 6}) || Complete(5, Status{5, 5, 5, 4}) ||
+		Complete(5, Status{5, 1, 5, 5}) {
 		t.Error("complete is all pods new and available, and none else")
 	}
-	v := NewView(Spec{Template: "b"}, ReplicaSet{Name: "a", Created: 1, Pods: 3, Available: 2}, ReplicaSet{Name: "b", Created: 2, Pods: 4, Available: 1})
+	v := NewView(Spec{Template: "b"}, ReplicaSet{Name: "a", Created: 1, Pods: 3, Available: 2},
+		ReplicaSet{Name: "b", Created: 2, Pods: 4, Available: 1})
 	if got := StatusOf(v); got != (Status{7, 4, 3, 3}) {
 		t.Errorf("status %+v", got)
 	}

@@ -117,7 +117,8 @@ func TestEveryRolloutStaysBetweenTheFenceposts(t *testing.T) {
 		if !e.Enumerated || e.MinAvailable < s.MinAvailable() || e.MaxTotal > s.MaxTotal() {
 			t.Fatalf("%+v outside %d to %d", e, s.MinAvailable(), s.MaxTotal())
 		}
-		if len(e.Ends) != 1 || !slices.Equal(e.Ends[0].Replicas, []int{0, s.Replicas}) || !slices.Equal(e.Ends[0].Available, []int{0, s.Replicas}) {
+		if len(e.Ends) != 1 || !slices.Equal(e.Ends[0].Replicas, []int{0, s.Replicas}) ||
+			!slices.Equal(e.Ends[0].Available, []int{0, s.Replicas}) {
 			t.Fatalf("ends %+v", e.Ends)
 		}
 	})

@@ -90,7 +90,8 @@ func genBudget(t *rapid.T) disruption.Budget {
 	if rapid.Bool().Draw(t, "percent") {
 		limit = intorpercent.IntOrPercent{Value: rapid.IntRange(0, 100).Draw(t, "percentage"), Percent: true}
 	}
-	b := disruption.Budget{Name: "b1", Policy: rapid.SampledFrom([]disruption.Policy{"", disruption.IfHealthyBudget, disruption.AlwaysAllow}).Draw(t, "policy")}
+	b := disruption.Budget{Name: "b1",
+		Policy: rapid.SampledFrom([]disruption.Policy{"", disruption.IfHealthyBudget, disruption.AlwaysAllow}).Draw(t, "policy")}
 	if rapid.Bool().Draw(t, "minAvailable") {
 		b.MinAvailable = &limit
 	} else {
@@ -103,10 +104,12 @@ func genBudget(t *rapid.T) disruption.Budget {
 func TestEvictionsKeepDesiredHealthy(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := disruption.EvictionScript{
-			Replicas:    rapid.IntRange(0, 12).Draw(t, "replicas"),
-			Budgets:     []disruption.Budget{genBudget(t)},
-			Evictions:   rapid.IntRange(0, 20).Draw(t, "evictions"),
-			Replacement: rapid.SampledFrom([]disruption.Replacement{disruption.Never, disruption.AfterEach, disruption.AfterRefusal}).Draw(t, "replacement"),
+			Replicas:  rapid.IntRange(0, 12).Draw(t, "replicas"),
+			Budgets:   []disruption.Budget{genBudget(t)},
+			Evictions: rapid.IntRange(0, 20).Draw(t, "evictions"),
+			Replacement: rapid.SampledFrom([]disruption.Replacement{disruption.Never, disruption.AfterEach,
+				disruption.AfterRefusal}).Draw(t,
+				"replacement"),
 		}
 		d.Unready = rapid.IntRange(0, d.Replicas).Draw(t, "unready")
 		d.Surge = rapid.IntRange(0, 3).Draw(t, "surge")

@@ -154,9 +154,11 @@ func (r Rules) forbid(b Budget, message, cause string) Response {
 func (r Rules) cause(b Budget, s Status) string {
 	switch {
 	case r.ReportsReason && s.SyncFailed != "":
-		return fmt.Sprintf("The disruption budget %s does not allow evicting pods currently because it failed sync: %s", b.Name, s.SyncFailed)
+		return fmt.Sprintf("The disruption budget %s does not allow evicting pods currently because it failed sync: %s",
+			b.Name, s.SyncFailed)
 	case !r.ReportsReason || s.CurrentHealthy <= s.DesiredHealthy:
-		return fmt.Sprintf("The disruption budget %s needs %d healthy pods and has %d currently", b.Name, s.DesiredHealthy, s.CurrentHealthy)
+		return fmt.Sprintf("The disruption budget %s needs %d healthy pods and has %d currently", b.Name,
+			s.DesiredHealthy, s.CurrentHealthy)
 	}
 	return fmt.Sprintf("The disruption budget %s does not allow evicting pods currently", b.Name)
 }

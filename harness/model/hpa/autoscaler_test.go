@@ -259,7 +259,8 @@ func TestBasis(t *testing.T) {
 		tag   string
 		known bool
 	}{
-		"v1.29.4": {"v1.32.3", true}, "v1.33.4": {"v1.33.4", true}, "v1.34.3": {"v1.34.2", true}, "1.35.0": {"v1.35.4", true}, "v1.36.3": {"v1.36.3", true}, "v1.37.2": {"v1.37.2", true},
+		"v1.29.4": {"v1.32.3", true}, "v1.33.4": {"v1.33.4", true}, "v1.34.3": {"v1.34.2", true},
+		"1.35.0": {"v1.35.4", true}, "v1.36.3": {"v1.36.3", true}, "v1.37.2": {"v1.37.2", true},
 		"v1.37.9": {"v1.37.2", false}, "v1.20.0": {"v1.32.3", false}, "v1.99.0": {"v1.37.2", false}, "a fork": {"v1.37.2", false},
 	} {
 		rules, known := RulesFor(version)

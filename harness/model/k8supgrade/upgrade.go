@@ -87,7 +87,8 @@ func statefulSet(w Workload) Outcome {
 	}
 	if out.Pods == 0 {
 		out.Effect = Revised
-		out.Why += fmt.Sprintf("; no pod is replaced before somebody %s", map[bool]string{true: "deletes it", false: "lowers the partition"}[w.OnDelete])
+		out.Why += fmt.Sprintf("; no pod is replaced before somebody %s",
+			map[bool]string{true: "deletes it", false: "lowers the partition"}[w.OnDelete])
 	}
 	return out
 }

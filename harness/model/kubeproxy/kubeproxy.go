@@ -142,7 +142,8 @@ func (r ServiceHistory) receivedChanges() ([]SliceChange, error) {
 		burst := out[i:end]
 		notified := r.notificationTimes(burst[0].At-maxWatchSkew, burst[len(burst)-1].At+maxWatchSkew)
 		if !pair(burst, notified) {
-			return nil, fmt.Errorf("the recorder was told of %d changes from %s to %s, and %s of %d", len(burst), burst[0].At, burst[len(burst)-1].At, Component, len(notified))
+			return nil, fmt.Errorf("the recorder was told of %d changes from %s to %s, and %s of %d", len(burst),
+				burst[0].At, burst[len(burst)-1].At, Component, len(notified))
 		}
 		i = end - 1
 	}

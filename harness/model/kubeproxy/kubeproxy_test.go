@@ -26,7 +26,8 @@ func TestUsablePods(t *testing.T) {
 		"those that end and serve, if none is":   {[]Endpoint{ending("b"), unready("c"), {Pod: "d", Terminating: true}}, "[b]"},
 		"none":                                   {nil, "[]"},
 		"one in two slices is one":               {[]Endpoint{ready("a"), ready("a")}, "[a]"},
-		"a Ready one that ends is led to (publishNotReadyAddresses)": {[]Endpoint{{Pod: "a", Ready: true, Serving: true, Terminating: true}}, "[a]"},
+		"a Ready one that ends is led to (publishNotReadyAddresses)": {[]Endpoint{{Pod: "a", Ready: true,
+			Serving: true, Terminating: true}}, "[a]"},
 	} {
 		if got := fmt.Sprint(RoutablePods(c.of)); got != c.want {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
@@ -81,30 +82,40 @@ func TestRulesReflectEndpointsAtSyncStart(t *testing.T) {
 			"[1030ms-1050ms [a b]] [2060ms-2070ms [b]]",
 		},
 		"the recorder may be told a little later than kube-proxy": {
-			[]SliceChange{listed, at(1010*ms, ready("a"), ready("b"))}, logEntries(t, "told 1000", "begins 1001", "writes 1002", "done 1003"), "[1002ms-1003ms [a b]]",
+			[]SliceChange{listed, at(1010*ms, ready("a"), ready("b"))},
+			logEntries(t, "told 1000", "begins 1001", "writes 1002", "done 1003"), "[1002ms-1003ms [a b]]",
 		},
 		"or earlier": {
-			[]SliceChange{listed, at(1000*ms, ready("b"))}, logEntries(t, "begins 1001", "writes 1001", "done 1003", "told 1010", "begins 2003", "writes 2004", "done 2005"), "[1001ms-1003ms [a]] [2004ms-2005ms [b]]",
+			[]SliceChange{listed, at(1000*ms, ready("b"))},
+			logEntries(t, "begins 1001", "writes 1001", "done 1003", "told 1010", "begins 2003", "writes 2004", "done 2005"),
+			"[1001ms-1003ms [a]] [2004ms-2005ms [b]]",
 		},
 		"what failed is not in force": {
-			[]SliceChange{listed, at(1000*ms, ready("b"))}, logEntries(t, "begins 10", "writes 11", "done 12", "told 1000", "begins 1001", "writes 1002", "fails 1003", "done 1004", "begins 2000", "writes 2001", "done 2002"),
+			[]SliceChange{listed, at(1000*ms, ready("b"))},
+			logEntries(t, "begins 10", "writes 11", "done 12", "told 1000", "begins 1001", "writes 1002",
+				"fails 1003", "done 1004", "begins 2000", "writes 2001", "done 2002"),
 			"[11ms-12ms [a]] [2001ms-2002ms [b]]",
 		},
 		"the same rules are not new ones": {
-			[]SliceChange{listed, at(1000*ms, ready("a"), unready("b"))}, logEntries(t, "begins 10", "writes 11", "done 12", "told 1000", "begins 1001", "writes 1002", "done 1003"), "[11ms-12ms [a]]",
+			[]SliceChange{listed, at(1000*ms, ready("a"), unready("b"))},
+			logEntries(t, "begins 10", "writes 11", "done 12", "told 1000", "begins 1001", "writes 1002", "done 1003"), "[11ms-12ms [a]]",
 		},
 		"all slices count": {
 			[]SliceChange{listed, other}, logEntries(t, "told 5000", "begins 5001", "writes 5002", "done 5003"), "[5002ms-5003ms [a z]]",
 		},
 		"a slice that is deleted has nothing": {
-			[]SliceChange{listed, at(1000 * ms)}, logEntries(t, "told 1000", "begins 1001", "writes 1002", "done 1003"), "[1002ms-1003ms []]",
+			[]SliceChange{listed, at(1000 * ms)}, logEntries(t, "told 1000", "begins 1001", "writes 1002", "done 1003"),
+			"[1002ms-1003ms []]",
 		},
 		"of more that it was told of, the nearest is meant": {
-			[]SliceChange{listed, at(1000*ms, ready("b"))}, logEntries(t, "told 300", "begins 301", "writes 302", "done 303", "told 999", "begins 1400", "writes 1401", "done 1402", "told 1500"),
+			[]SliceChange{listed, at(1000*ms, ready("b"))},
+			logEntries(t, "told 300", "begins 301", "writes 302", "done 303", "told 999", "begins 1400",
+				"writes 1401", "done 1402", "told 1500"),
 			"[302ms-303ms [a]] [1401ms-1402ms [b]]",
 		},
 		"a change while a round begins to write is not in it, although it is told of before": {
-			[]SliceChange{listed, at(1000*ms, ready("b"))}, logEntries(t, "begins 990", "told 1001", "writes 1010", "done 1050", "begins 2050", "writes 2051", "done 2052"),
+			[]SliceChange{listed, at(1000*ms, ready("b"))},
+			logEntries(t, "begins 990", "told 1001", "writes 1010", "done 1050", "begins 2050", "writes 2051", "done 2052"),
 			"[1010ms-1050ms [a]] [2051ms-2052ms [b]]",
 		},
 	} {
@@ -132,10 +143,13 @@ func TestIncompleteLogIsAnError(t *testing.T) {
 		r    ServiceHistory
 		want string
 	}{
-		"nothing at all":           {ServiceHistory{Log: nil}, "did not say when it wrote"},
-		"nothing of the change":    {ServiceHistory{[]SliceChange{change}, logEntries(t, "begins 10", "done 12")}, "1 changes from 1s to 1s, and kube-proxy of 0"},
-		"of one of two changes":    {ServiceHistory{[]SliceChange{change, change}, logEntries(t, "told 1000", "begins 1001", "done 1002")}, "2 changes"},
-		"of one long after it was": {ServiceHistory{[]SliceChange{change}, logEntries(t, "told 2001", "begins 2001", "done 2002")}, "1 changes"},
+		"nothing at all": {ServiceHistory{Log: nil}, "did not say when it wrote"},
+		"nothing of the change": {ServiceHistory{[]SliceChange{change}, logEntries(t, "begins 10", "done 12")},
+			"1 changes from 1s to 1s, and kube-proxy of 0"},
+		"of one of two changes": {ServiceHistory{[]SliceChange{change, change}, logEntries(t, "told 1000", "begins 1001", "done 1002")},
+			"2 changes"},
+		"of one long after it was": {ServiceHistory{[]SliceChange{change}, logEntries(t, "told 2001", "begins 2001", "done 2002")},
+			"1 changes"},
 	} {
 		if _, err := c.r.Rules(); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: error %v, want one with %q", name, err, c.want)
@@ -151,14 +165,20 @@ func TestParseLogLines(t *testing.T) {
 		base time.Time
 		want string // empty if the line is ignored
 	}{
-		{`I1130 09:59:02.123456       1 proxier.go:649] "SyncProxyRules complete" ipFamily="IPv4" elapsed="35.2ms"`, november, "2026-11-30T09:59:02.123456Z done 35.2ms"},
+		{`I1130 09:59:02.123456       1 proxier.go:649] "SyncProxyRules complete" ipFamily="IPv4" elapsed="35.2ms"`,
+			november, "2026-11-30T09:59:02.123456Z done 35.2ms"},
 		{`I1130 09:59:02.123456       1 proxier.go:649] "SyncProxyRules complete" ipFamily="IPv4"`, november, ""},
-		{`I1130 09:59:02.000001       1 proxier.go:1373] "Reloading service iptables data" ipFamily="IPv4" numServices=9`, november, "2026-11-30T09:59:02.000001Z writes"},
-		{`I1130 09:59:02.000001       1 proxier.go:660] "Sync failed" ipFamily="IPv4" retryingTime="30s"`, november, "2026-11-30T09:59:02.000001Z fails"},
+		{`I1130 09:59:02.000001       1 proxier.go:1373] "Reloading service iptables data" ipFamily="IPv4" numServices=9`,
+			november, "2026-11-30T09:59:02.000001Z writes"},
+		{`I1130 09:59:02.000001       1 proxier.go:660] "Sync failed" ipFamily="IPv4" retryingTime="30s"`,
+			november, "2026-11-30T09:59:02.000001Z fails"},
 		{`I1130 09:59:02.000001       1 config.go:142] "Calling handler.OnEndpointSliceUpdate"`, november, "2026-11-30T09:59:02.000001Z told"},
-		{`I1130 09:59:02.000001       1 config.go:125] "Calling handler.OnEndpointSliceAdd" endpoints="istio-system/istiod-x"`, november, "2026-11-30T09:59:02.000001Z told"},
-		{`I1231 23:59:59.000001       1 config.go:142] "Calling handler.OnEndpointSliceUpdate"`, time.Date(2027, 1, 1, 0, 0, 1, 0, time.UTC), "2026-12-31T23:59:59.000001Z told"},
-		{`I0101 00:00:01.000001       1 config.go:142] "Calling handler.OnEndpointSliceUpdate"`, time.Date(2026, 12, 31, 23, 59, 0, 0, time.UTC), "2027-01-01T00:00:01.000001Z told"},
+		{`I1130 09:59:02.000001       1 config.go:125] "Calling handler.OnEndpointSliceAdd" endpoints="istio-system/istiod-x"`,
+			november, "2026-11-30T09:59:02.000001Z told"},
+		{`I1231 23:59:59.000001       1 config.go:142] "Calling handler.OnEndpointSliceUpdate"`,
+			time.Date(2027, 1, 1, 0, 0, 1, 0, time.UTC), "2026-12-31T23:59:59.000001Z told"},
+		{`I0101 00:00:01.000001       1 config.go:142] "Calling handler.OnEndpointSliceUpdate"`,
+			time.Date(2026, 12, 31, 23, 59, 0, 0, time.UTC), "2027-01-01T00:00:01.000001Z told"},
 		{`I1130 09:59:02.123456       1 proxier.go:649] "SyncProxyRules complete" ipFamily="IPv6" elapsed="35.2ms"`, november, ""},
 		{`I1130 09:59:02.123456       1 config.go:236] "Calling handler.OnServiceUpdate"`, november, ""},
 		{`] "Sync failed"`, november, ""},

@@ -44,10 +44,13 @@ func (m *Machine) AppendFingerprint(b []byte, more func(version string) int) []b
 		f.number(min(w.Now-w.Sets[n-1].BornAt, CreationGapSeconds))
 	}
 	f.version(w.Template, s.Stable, s.Current, s.Weights.CanaryVersion, s.Weights.StableVersion, s.Active, s.Preview,
-		w.CanaryService.Selector, w.StableService.Selector, w.Subsets.Canary, w.Subsets.Stable, w.ActiveService.Selector, w.PreviewService.Selector)
+		w.CanaryService.Selector, w.StableService.Selector, w.Subsets.Canary, w.Subsets.Stable, w.ActiveService.Selector,
+		w.PreviewService.Selector)
 	f.flags(s.Abort, s.PromoteFull, s.ControllerPause, s.Paused, s.HasWeights, s.CheckPoint, s.Healthy, s.StepsHash == m.steps)
-	f.flags(delayed, w.Header, w.CanaryService.Managed, w.StableService.Managed, w.ActiveService.Managed, w.PreviewService.Managed, w.Run == Running)
-	f.number(s.Index, s.Weights.Canary, s.Weights.Stable, s.Counts.Replicas, s.Counts.Updated, s.Counts.Available, w.Weight, w.Second, m.pausedFor())
+	f.flags(delayed, w.Header, w.CanaryService.Managed, w.StableService.Managed, w.ActiveService.Managed,
+		w.PreviewService.Managed, w.Run == Running)
+	f.number(s.Index, s.Weights.Canary, s.Weights.Stable, s.Counts.Replicas, s.Counts.Updated, s.Counts.Available,
+		w.Weight, w.Second, m.pausedFor())
 	f.text(s.Progress.Reason)
 	f.number(m.stalledFor())
 	return f.bytes
@@ -58,7 +61,8 @@ func (m *Machine) isReferenced(version string) bool {
 	w, s := &m.world, &m.world.Status
 	for _, name := range [...]string{
 		w.Template, s.Stable, s.Current, s.Weights.CanaryVersion, s.Weights.StableVersion, s.Active, s.Preview,
-		w.CanaryService.Selector, w.StableService.Selector, w.Subsets.Canary, w.Subsets.Stable, w.ActiveService.Selector, w.PreviewService.Selector,
+		w.CanaryService.Selector, w.StableService.Selector, w.Subsets.Canary, w.Subsets.Stable, w.ActiveService.Selector,
+		w.PreviewService.Selector,
 	} {
 		if name == version {
 			return true

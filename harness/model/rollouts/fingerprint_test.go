@@ -32,7 +32,8 @@ func drawCommon(t *rapid.T) func(*Machine) {
 		"elapse":        func(m *Machine) { m.Elapse(seconds) },
 		"scale":         func(m *Machine) { m.SetReplicas(pods) },
 	}
-	move := moves[rapid.SampledFrom([]string{"update", "undo", "ready current", "ready stable", "abort", "retry", "promote", "full", "skip", "elapse", "scale"}).Draw(t, "move")]
+	move := moves[rapid.SampledFrom([]string{"update", "undo", "ready current", "ready stable", "abort",
+		"retry", "promote", "full", "skip", "elapse", "scale"}).Draw(t, "move")]
 	return func(m *Machine) {
 		move(m)
 		m.Settle(settleMax)
@@ -97,7 +98,8 @@ func TestWatchDoesNotChangeBehaviour(t *testing.T) {
 			move := drawCommon(t)
 			move(m)
 			move(watched)
-			if a, b := m.World(), watched.World(); fmt.Sprint(forms(m)) != fmt.Sprint(forms(watched)) || a.State != b.State || last.State != b.State {
+			if a, b := m.World(), watched.World(); fmt.Sprint(forms(m)) != fmt.Sprint(forms(watched)) ||
+				a.State != b.State || last.State != b.State {
 				t.Fatalf("alone\n%+v\nwatched\n%+v\nseen last\n%+v", a, b, last)
 			}
 		}

@@ -338,7 +338,8 @@ func (m *Machine) row() Row {
 	}
 	sizes := byVersion(w.Sets, ReplicaSet.size, last.Size)
 	return Row{
-		At: w.Now, Replicas: m.spec.Replicas, Weight: w.Weight, StatusWeight: w.Status.Weights.Canary, SecondWeight: w.Second, Header: w.Header,
+		At: w.Now, Replicas: m.spec.Replicas, Weight: w.Weight, StatusWeight: w.Status.Weights.Canary,
+		SecondWeight: w.Second, Header: w.Header,
 		Size: sizes, SizeAtWeight: sizes, Available: byVersion(w.Sets, ReplicaSet.available, last.Available),
 		Index: w.Status.Index, Stable: w.Status.Stable, Current: w.Status.Current,
 		Abort: w.Status.Abort, Paused: w.Status.Paused, Analysing: m.Analysing(), Restarting: w.Stale > 0,

@@ -95,7 +95,8 @@ func TestAnyMovesStayInBounds(t *testing.T) {
 
 func drawMove(t *rapid.T, m *Machine) {
 	version := rapid.SampledFrom([]string{"v1", "v2", "v3"}).Draw(t, "version")
-	switch rapid.SampledFrom([]string{"deploy", "ready", "abort", "retry", "promote", "full", "skip", "all", "elapse", "analysis", "undo", "scale"}).Draw(t, "move") {
+	switch rapid.SampledFrom([]string{"deploy", "ready", "abort", "retry", "promote", "full", "skip", "all",
+		"elapse", "analysis", "undo", "scale"}).Draw(t, "move") {
 	case "deploy":
 		m.Deploy(version)
 	case "ready":
@@ -233,7 +234,8 @@ func TestCloneIsIndependent(t *testing.T) {
 
 // The rules are plain data: changing one on purpose changes the prediction.
 func TestOneChangedRuleChangesThePrediction(t *testing.T) {
-	spec := Spec{Replicas: 20, MinPods: 2, Steps: []CanaryStep{SetWeight(5), PauseFor(1), SetWeight(100)}, Routing: RoutingSubsets, WindowRevisions: 3}
+	spec := Spec{Replicas: 20, MinPods: 2, Steps: []CanaryStep{SetWeight(5), PauseFor(1), SetWeight(100)},
+		Routing: RoutingSubsets, WindowRevisions: 3}
 	rules, _ := RulesFor("v1.9.2")
 	_, _, size := RollbackWindow(rules, spec, RollbackOptions{}).MaxWeightWhile("v1", 20)
 	rules.SubsetGuard = SubsetGuardSkip

@@ -55,7 +55,8 @@ var releaseLines = []releaseLine{{
 }, {
 	group: Group19, first: "v1.9.0", tag: "v1.9.2", read: []string{"v1.9.0", "v1.9.1", "v1.9.2", "v1.9.3"},
 	change: func(r *Rules) {
-		r.SubsetGuard, r.StableGuardOfMaxWeight, r.EarlyZeroWeight, r.SubsetReferenceKeepsPods = SubsetGuardErrorStableCanary, true, true, true
+		r.SubsetGuard, r.StableGuardOfMaxWeight, r.EarlyZeroWeight, r.SubsetReferenceKeepsPods = SubsetGuardErrorStableCanary,
+			true, true, true
 		r.AbortLadder, r.ProgressThreshold, r.PromoteAtLeast, r.AnalysisOutlivesPods = true, true, true, true
 	},
 }, {
@@ -64,7 +65,8 @@ var releaseLines = []releaseLine{{
 	// pods alone (utils/replicaset/canary.go, GetDesiredCanaryWeight, August 2026).
 	group: Group110, first: "v1.10.0", tag: "v1.10.1", read: []string{"v1.10.0", "v1.10.1", "v1.10.2"},
 	change: func(r *Rules) {
-		r.MinPodsCappedToReplicas, r.AbortDelayAtLeast, r.AbortDelaySyncsReplicas, r.FastRollback, r.DeadlineSparesCompleted = true, true, true, true, true
+		r.MinPodsCappedToReplicas, r.AbortDelayAtLeast, r.AbortDelaySyncsReplicas, r.FastRollback, r.DeadlineSparesCompleted = true,
+			true, true, true, true
 	},
 }}
 

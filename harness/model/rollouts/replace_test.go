@@ -25,7 +25,8 @@ func TestNewControllerContinuesFromStoredState(t *testing.T) {
 		m.ReplaceController(RulesForGroup(to))
 		m.Settle(settleMax)
 		after := m.World()
-		if !reflect.DeepEqual(after.Sets, before.Sets) || after.Weight != before.Weight || after.Status.Index != before.Status.Index || !after.Status.Paused {
+		if !reflect.DeepEqual(after.Sets, before.Sets) || after.Weight != before.Weight ||
+			after.Status.Index != before.Status.Index || !after.Status.Paused {
 			rt.Fatalf("%s to %s: from %+v to %+v", from, to, before, after)
 		}
 		if m.Rules().Group != to {

@@ -36,7 +36,8 @@ func RollbackWindow(rules Rules, spec Spec, opts RollbackOptions) Simulation {
 	if rs, _ := p.Machine.ReplicaSet(V2); p.Machine.Status().Stable != V2 {
 		p.EndSetUp()
 		out := p.Result()
-		out.Invalid = fmt.Sprintf("v2 was never promoted: %d of %d pods available, %d wanted (%s)", rs.Available, rs.Size, spec.Replicas, rules.Basis(RulePromoteCount))
+		out.Invalid = fmt.Sprintf("v2 was never promoted: %d of %d pods available, %d wanted (%s)", rs.Available,
+			rs.Size, spec.Replicas, rules.Basis(RulePromoteCount))
 		return out
 	}
 	if opts.OldStillUp {

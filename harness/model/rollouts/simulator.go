@@ -59,7 +59,8 @@ func NewDeployedSimulator(rules Rules, spec Spec) *Simulator {
 
 // Clone returns an independent copy.
 func (p *Simulator) Clone() *Simulator {
-	return &Simulator{Machine: p.Machine.Clone(), ReadyLimits: maps.Clone(p.ReadyLimits), setUp: slices.Clip(p.setUp), stops: slices.Clip(p.stops)}
+	return &Simulator{Machine: p.Machine.Clone(), ReadyLimits: maps.Clone(p.ReadyLimits), setUp: slices.Clip(p.setUp),
+		stops: slices.Clip(p.stops)}
 }
 
 // EndSetUp marks all moves so far as set-up and starts the drill's trace.
@@ -101,7 +102,8 @@ func (p *Simulator) Apply(mv RolloutMove) bool {
 		flips = flips || r.Abort && r.CanaryService != "" && r.CanaryService != r.Current && had[r.Current]+last[r.Current] > 0
 		had, last = last, r.Available
 	}
-	out := MoveResult{ServiceFlaps: flips, ControllerDown: p.Machine.controllerDown, Move: mv, Title: p.Title, Row: p.Machine.row(), Rows: len(trace.Rows), HotLoop: trace.IsHotLooping()}
+	out := MoveResult{ServiceFlaps: flips, ControllerDown: p.Machine.controllerDown, Move: mv, Title: p.Title,
+		Row: p.Machine.row(), Rows: len(trace.Rows), HotLoop: trace.IsHotLooping()}
 	out.Row.Err = trace.Final().Err
 	if !rest {
 		out.Row.Pass = -1

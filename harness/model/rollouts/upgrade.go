@@ -104,7 +104,8 @@ type UpgradeHistory struct {
 // (rollout/sync.go:119, v1.8.3).
 func NewUpgradeHistory(m UpgradeTraits, at Group) UpgradeHistory {
 	written := at.serialization()
-	return UpgradeHistory{UpgradeTraits: m, at: at, label: &written, bare: m.BareAnalysis && (m.Reapplied || !written.filled), excludes: m.Paused}
+	return UpgradeHistory{UpgradeTraits: m, at: at, label: &written, bare: m.BareAnalysis && (m.Reapplied || !written.filled),
+		excludes: m.Paused}
 }
 
 // ChangeVersion switches the controller to another release and returns the effect on the Rollout.
@@ -115,26 +116,38 @@ func (l UpgradeHistory) ChangeVersion(to Group) (UpgradeHistory, UpgradeOutcome)
 	case l.Invalid() && was:
 		return l, c
 	case l.Invalid():
-		return l, UpgradeOutcome{Degraded, "the last part of a VirtualService's name is its namespace from v1.10 on, so it is looked for in the namespace svc", to.basisOf(RuleRouteName)}
+		return l, UpgradeOutcome{Degraded,
+			"the last part of a VirtualService's name is its namespace from v1.10 on, so it is looked for in the namespace svc",
+			to.basisOf(RuleRouteName)}
 	case was:
-		c = UpgradeOutcome{Recovered, "the second part of a VirtualService's name is its namespace, so it is found", to.basisOf(RuleRouteName)}
+		c = UpgradeOutcome{Recovered, "the second part of a VirtualService's name is its namespace, so it is found",
+			to.basisOf(RuleRouteName)}
 	}
 	switch {
 	case l.label != nil && *l.label == next:
 	case l.older != nil && *l.older == next:
-		c = UpgradeOutcome{Reverted, "the release finds an older ReplicaSet by the hash that it computes itself", to.basisOf(RuleFindByHash)}
+		c = UpgradeOutcome{Reverted, "the release finds an older ReplicaSet by the hash that it computes itself",
+			to.basisOf(RuleFindByHash)}
 		l.Twin = l.label == nil
 		l.label, l.older, l.Paused = l.older, l.label, l.Pauses && !l.olderStable
 	case l.Twin:
-		c = UpgradeOutcome{Reverted, "the hash of every template changes, and of two ReplicaSets with the same template the older is found first", to.basisOf(RuleHash, RuleFindOldest, RuleFindEqual)}
+		c = UpgradeOutcome{Reverted,
+			"the hash of every template changes, and of two ReplicaSets with the same template the older is found first",
+			to.basisOf(RuleHash, RuleFindOldest, RuleFindEqual)}
 		l.label, l.older, l.olderStable, l.Paused, l.Twin = nil, l.label, !l.Paused && l.Pauses, l.Pauses, false
 	case l.Edited:
-		c = UpgradeOutcome{Redeployed, "the hash of every template changes, and the ReplicaSet's template was edited, so that no ReplicaSet has the Rollout's", to.basisOf(RuleHash, RuleFindEqual)}
+		c = UpgradeOutcome{Redeployed,
+			"the hash of every template changes, and the ReplicaSet's template was edited, so that no ReplicaSet has the Rollout's",
+			to.basisOf(RuleHash, RuleFindEqual)}
 	case l.templateDiffers():
-		c = UpgradeOutcome{Redeployed, "the hash of every template changes, and of the injected preferred anti-affinity an empty podAntiAffinity is left, which the Rollout's template does not have", to.basisOf(RuleHash, RuleRemoveAffinity, RuleFindEqual)}
+		c = UpgradeOutcome{Redeployed,
+			"the hash of every template changes, and of the injected preferred anti-affinity an empty podAntiAffinity is left, which the Rollout's template does not have",
+			to.basisOf(RuleHash, RuleRemoveAffinity, RuleFindEqual)}
 	// includes a preferred rule for which templateDiffers is false
 	case l.AntiAffinity != AntiAffinityNone && l.Updated && !l.excludes:
-		c = UpgradeOutcome{Rewritten, "the hash of every template changes, so the injected anti-affinity is taken for an old one and made to exclude the ReplicaSet's own pods", to.basisOf(RuleHash, RuleAffinityUpdate, RuleAffinityWrite)}
+		c = UpgradeOutcome{Rewritten,
+			"the hash of every template changes, so the injected anti-affinity is taken for an old one and made to exclude the ReplicaSet's own pods",
+			to.basisOf(RuleHash, RuleAffinityUpdate, RuleAffinityWrite)}
 		l.excludes = true
 	}
 	switch {
@@ -144,7 +157,8 @@ func (l UpgradeHistory) ChangeVersion(to Group) (UpgradeHistory, UpgradeOutcome)
 	case c.Effect == Reverted:
 		l.bare = l.bare && !next.filled
 	case c.Effect == Untouched && l.Paused && l.bare && from.filled != next.filled:
-		c = UpgradeOutcome{Restarted, "the hash of the steps changes: an analysis step is stored without what v1.8 always writes", to.basisOf(RuleStepHash, RuleAnalysisType, RuleReset)}
+		c = UpgradeOutcome{Restarted, "the hash of the steps changes: an analysis step is stored without what v1.8 always writes",
+			to.basisOf(RuleStepHash, RuleAnalysisType, RuleReset)}
 	}
 	return l, c
 }
@@ -165,7 +179,9 @@ func (l UpgradeHistory) Reapply() (UpgradeHistory, UpgradeOutcome) {
 	was := l.bare
 	l.bare = l.BareAnalysis
 	if l.Paused && l.bare && !was && !l.Invalid() && !l.at.serialization().filled {
-		return l, UpgradeOutcome{Restarted, "the hash of the steps changes: v1.8 has stored what the manifest leaves out, and applying the manifest takes it away", l.at.basisOf(RuleStepHash, RuleAnalysisType, RuleReset)}
+		return l, UpgradeOutcome{Restarted,
+			"the hash of the steps changes: v1.8 has stored what the manifest leaves out, and applying the manifest takes it away",
+			l.at.basisOf(RuleStepHash, RuleAnalysisType, RuleReset)}
 	}
 	return l, UpgradeOutcome{Effect: Untouched}
 }

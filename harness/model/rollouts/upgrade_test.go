@@ -27,24 +27,37 @@ func TestUpgradeEffects(t *testing.T) {
 		groups []Group
 		want   []Effect
 	}{
-		"no ordinary Rollout":                                     {UpgradeTraits{Updated: true}, back, []Effect{Untouched, Untouched}},
-		"no paused one":                                           {UpgradeTraits{Updated: true, Pauses: true, Paused: true}, back, []Effect{Untouched, Untouched}},
-		"preferred anti-affinity, there and back":                 {UpgradeTraits{Updated: true, AntiAffinity: AntiAffinityPreferred}, back, []Effect{Redeployed, Reverted}},
-		"preferred anti-affinity, of a downgrade":                 {UpgradeTraits{Updated: true, AntiAffinity: AntiAffinityPreferred}, []Group{Group110, Group183}, []Effect{Redeployed}},
-		"no preferred anti-affinity without a change of the hash": {UpgradeTraits{Updated: true, AntiAffinity: AntiAffinityPreferred}, newer, []Effect{Untouched}},
-		"no preferred anti-affinity before the first update":      {UpgradeTraits{AntiAffinity: AntiAffinityPreferred}, there, []Effect{Untouched}},
-		"preferred anti-affinity beside one of the template":      {UpgradeTraits{Updated: true, AntiAffinity: AntiAffinityPreferred, OwnPodAntiAffinity: true}, there, []Effect{Rewritten}},
-		"required anti-affinity once":                             {UpgradeTraits{Updated: true, AntiAffinity: AntiAffinityRequired}, []Group{Group183, Group19, Group183, Group19}, []Effect{Rewritten, Untouched, Untouched}},
-		"no required anti-affinity in the middle of an update":    {UpgradeTraits{Updated: true, Pauses: true, Paused: true, AntiAffinity: AntiAffinityRequired}, there, []Effect{Untouched}},
-		"an edited template":                                      {UpgradeTraits{Updated: true, Edited: true}, back, []Effect{Redeployed, Reverted}},
-		"no edited template that is found by its hash":            {UpgradeTraits{Updated: true, Edited: true}, newer, []Effect{Untouched}},
+		"no ordinary Rollout": {UpgradeTraits{Updated: true}, back, []Effect{Untouched, Untouched}},
+		"no paused one":       {UpgradeTraits{Updated: true, Pauses: true, Paused: true}, back, []Effect{Untouched, Untouched}},
+		"preferred anti-affinity, there and back": {UpgradeTraits{Updated: true, AntiAffinity: AntiAffinityPreferred},
+			back, []Effect{Redeployed, Reverted}},
+		"preferred anti-affinity, of a downgrade": {UpgradeTraits{Updated: true, AntiAffinity: AntiAffinityPreferred},
+			[]Group{Group110, Group183}, []Effect{Redeployed}},
+		"no preferred anti-affinity without a change of the hash": {UpgradeTraits{Updated: true, AntiAffinity: AntiAffinityPreferred},
+			newer, []Effect{Untouched}},
+		"no preferred anti-affinity before the first update": {UpgradeTraits{AntiAffinity: AntiAffinityPreferred},
+			there, []Effect{Untouched}},
+		"preferred anti-affinity beside one of the template": {UpgradeTraits{Updated: true,
+			AntiAffinity: AntiAffinityPreferred, OwnPodAntiAffinity: true}, there, []Effect{Rewritten}},
+		"required anti-affinity once": {UpgradeTraits{Updated: true, AntiAffinity: AntiAffinityRequired},
+			[]Group{Group183, Group19, Group183, Group19}, []Effect{Rewritten, Untouched, Untouched}},
+		"no required anti-affinity in the middle of an update": {UpgradeTraits{Updated: true, Pauses: true,
+			Paused: true, AntiAffinity: AntiAffinityRequired}, there, []Effect{Untouched}},
+		"an edited template":                           {UpgradeTraits{Updated: true, Edited: true}, back, []Effect{Redeployed, Reverted}},
+		"no edited template that is found by its hash": {UpgradeTraits{Updated: true, Edited: true}, newer, []Effect{Untouched}},
 		"a twin": {UpgradeTraits{Updated: true, Twin: true}, back, []Effect{Reverted, Reverted}},
-		"no inline analysis that v1.8 has stored whole":                   {UpgradeTraits{Updated: true, Pauses: true, Paused: true, BareAnalysis: true}, back, []Effect{Untouched, Untouched}},
-		"inline analysis whose manifest was applied again":                {UpgradeTraits{Updated: true, Pauses: true, Paused: true, BareAnalysis: true, Reapplied: true}, back, []Effect{Restarted, Restarted}},
-		"inline analysis of a downgrade":                                  {UpgradeTraits{Updated: true, Pauses: true, Paused: true, BareAnalysis: true}, []Group{Group19, Group183}, []Effect{Restarted}},
-		"no inline analysis outside of an update":                         {UpgradeTraits{Updated: true, Pauses: true, BareAnalysis: true, Reapplied: true}, there, []Effect{Untouched}},
-		"no inline analysis within versions that write it alike":          {UpgradeTraits{Updated: true, Pauses: true, Paused: true, BareAnalysis: true, Reapplied: true}, []Group{Group17, Group183}, []Effect{Untouched}},
-		"anti-affinity first, of one that is paused in front of analysis": {UpgradeTraits{Updated: true, Pauses: true, Paused: true, BareAnalysis: true, Reapplied: true, AntiAffinity: AntiAffinityPreferred}, there, []Effect{Redeployed}},
+		"no inline analysis that v1.8 has stored whole": {UpgradeTraits{Updated: true,
+			Pauses: true, Paused: true, BareAnalysis: true}, back, []Effect{Untouched, Untouched}},
+		"inline analysis whose manifest was applied again": {UpgradeTraits{Updated: true,
+			Pauses: true, Paused: true, BareAnalysis: true, Reapplied: true}, back, []Effect{Restarted, Restarted}},
+		"inline analysis of a downgrade": {UpgradeTraits{Updated: true,
+			Pauses: true, Paused: true, BareAnalysis: true}, []Group{Group19, Group183}, []Effect{Restarted}},
+		"no inline analysis outside of an update": {UpgradeTraits{Updated: true,
+			Pauses: true, BareAnalysis: true, Reapplied: true}, there, []Effect{Untouched}},
+		"no inline analysis within versions that write it alike": {UpgradeTraits{Updated: true,
+			Pauses: true, Paused: true, BareAnalysis: true, Reapplied: true}, []Group{Group17, Group183}, []Effect{Untouched}},
+		"anti-affinity first, of one that is paused in front of analysis": {UpgradeTraits{Updated: true, Pauses: true,
+			Paused: true, BareAnalysis: true, Reapplied: true, AntiAffinity: AntiAffinityPreferred}, there, []Effect{Redeployed}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -76,8 +89,10 @@ func TestReapplyAfterV18DefaultsRestartsUpdate(t *testing.T) {
 func allUpgradeTraits(t *rapid.T) UpgradeTraits {
 	b := func(name string) bool { return rapid.Bool().Draw(t, name) }
 	m := UpgradeTraits{
-		AntiAffinity:       rapid.SampledFrom([]AntiAffinity{AntiAffinityNone, AntiAffinityPreferred, AntiAffinityRequired}).Draw(t, "anti-affinity"),
-		OwnPodAntiAffinity: b("own"), BareAnalysis: b("bare"), Reapplied: b("reapplied"), Pauses: b("pauses"), Edited: b("edited"), Twin: b("twin"),
+		AntiAffinity: rapid.SampledFrom([]AntiAffinity{AntiAffinityNone, AntiAffinityPreferred, AntiAffinityRequired}).Draw(t,
+			"anti-affinity"),
+		OwnPodAntiAffinity: b("own"), BareAnalysis: b("bare"), Reapplied: b("reapplied"), Pauses: b("pauses"),
+		Edited: b("edited"), Twin: b("twin"),
 	}
 	m.Paused = m.Pauses && b("paused")
 	m.Updated = m.Paused || m.Twin || b("updated")

@@ -91,7 +91,8 @@ func (l *lagging) calls(batch []Action) bool {
 
 // environment applies one random change that the controller did not cause.
 func (l *lagging) environment() {
-	switch rapid.SampledFrom([]string{"ready", "ready", "ready", "gone", "gone", "unready", "failed", "hand", "template", "partition", "replicas"}).Draw(l.t, "move") {
+	switch rapid.SampledFrom([]string{"ready", "ready", "ready", "gone", "gone", "unready", "failed", "hand",
+		"template", "partition", "replicas"}).Draw(l.t, "move") {
 	case "ready":
 		l.pod(Ready, "", func(p Pod) bool { return !p.Ready && !p.Failed })
 	case "unready":

@@ -179,9 +179,10 @@ func BenchmarkSeriesRead(b *testing.B) {
 		{Name: "available", Object: &series.FromObject{Resource: "replicasets.apps", Value: func(v *series.View) (series.Value, bool) {
 			return series.Number(float64(v.Status.AvailableReplicas)), true
 		}}},
-		{Name: "weight", Object: &series.FromObject{Resource: "virtualservices.networking.istio.io", Value: func(v *series.View) (series.Value, bool) {
-			return series.Number(float64(v.Spec.HTTP[0].Route[1].Weight)), true
-		}}},
+		{Name: "weight", Object: &series.FromObject{Resource: "virtualservices.networking.istio.io",
+			Value: func(v *series.View) (series.Value, bool) {
+				return series.Number(float64(v.Spec.HTTP[0].Route[1].Weight)), true
+			}}},
 		{Name: "phase", Object: &series.FromObject{Resource: "pods", Value: func(v *series.View) (series.Value, bool) {
 			return series.Text(v.Status.Phase), true
 		}}},

@@ -130,7 +130,8 @@ func recordWrites(tb testing.TB, write, record *rest.Config, period time.Duratio
 		tb.Fatal(err)
 	}
 	out.facts = readRecords(tb, text)
-	tb.Logf("%d writes in %s, %d facts, %d gaps, %d bytes of recording", out.writes, period, len(out.facts), len(out.facts.gaps()), len(text))
+	tb.Logf("%d writes in %s, %d facts, %d gaps, %d bytes of recording", out.writes, period, len(out.facts),
+		len(out.facts.gaps()), len(text))
 	if missing := missingVersions(out.facts, versions); missing > 0 || out.writes == 0 {
 		tb.Fatalf("%d of %d versions that writes returned are not in the recording", missing, out.writes)
 	}

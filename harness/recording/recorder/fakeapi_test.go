@@ -195,7 +195,8 @@ func refuseWith(w http.ResponseWriter, code int, reason string) {
 }
 
 func fakeStatus(code int, reason string) string {
-	return fmt.Sprintf(`{"kind":"Status","apiVersion":"v1","metadata":{},"status":"Failure","message":"as the test asked","reason":%q,"code":%d}`, reason, code)
+	return fmt.Sprintf(`{"kind":"Status","apiVersion":"v1","metadata":{},"status":"Failure","message":"as the test asked","reason":%q,"code":%d}`,
+		reason, code)
 }
 
 func (f *fakeAPI) list(w http.ResponseWriter, resource string) {

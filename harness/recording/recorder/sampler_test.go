@@ -162,7 +162,8 @@ func TestMetricsBucketsAndExtraLabels(t *testing.T) {
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, metricsPage, 1) }))
 	defer srv.Close()
 	got, err := MetricsSampler("app", time.Second, MetricsEndpoint{
-		URL: srv.URL, HTTP: srv.Client(), Prefixes: []string{"app_seconds", "app_total"}, Buckets: []string{"app_seconds"}, Labels: map[string]string{"replica": "a"},
+		URL: srv.URL, HTTP: srv.Client(), Prefixes: []string{"app_seconds", "app_total"}, Buckets: []string{"app_seconds"},
+		Labels: map[string]string{"replica": "a"},
 	}).Sample(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -180,7 +181,8 @@ func TestMetricsBucketsAndExtraLabels(t *testing.T) {
 func TestOnlyMetricsWithTheLabelsAreSampled(t *testing.T) {
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, metricsPage, 1) }))
 	defer srv.Close()
-	got, err := MetricsSampler("app", time.Second, MetricsEndpoint{URL: srv.URL, HTTP: srv.Client(), RequiredLabels: map[string]string{"kind": "b"}}).Sample(t.Context())
+	got, err := MetricsSampler("app", time.Second,
+		MetricsEndpoint{URL: srv.URL, HTTP: srv.Client(), RequiredLabels: map[string]string{"kind": "b"}}).Sample(t.Context())
 	if want := []string{"app_total map[kind:b] 7"}; err != nil || !slices.Equal(describeSamples(got), want) {
 		t.Errorf("got %q, %v, want %q", describeSamples(got), err, want)
 	}

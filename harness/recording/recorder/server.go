@@ -127,7 +127,8 @@ func (s *server) list(ctx context.Context, res Resource, accept string, each fun
 	}
 }
 
-func (s *server) page(ctx context.Context, res Resource, accept string, query url.Values, each func([]byte) error) (version uint64, next string, err error) {
+func (s *server) page(ctx context.Context, res Resource, accept string, query url.Values,
+	each func([]byte) error) (version uint64, next string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, pageLimit)
 	defer cancel()
 	body, err := s.get(ctx, res, accept, query)

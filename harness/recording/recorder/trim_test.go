@@ -37,7 +37,8 @@ func TestTrimUserObjectDropsSecrets(t *testing.T) {
 }
 
 func TestMalformedObjectsAreErrors(t *testing.T) {
-	for _, in := range []string{``, `{`, `{"a"`, `{"a":`, `{"a":1`, `{"a":"`, `{"metadata":{"name":"x"`, `{a:1}`, `{"a":1 "b":2}`, `{"a":[1,2}`} {
+	for _, in := range []string{``, `{`, `{"a"`, `{"a":`, `{"a":1`, `{"a":"`, `{"metadata":{"name":"x"`,
+		`{a:1}`, `{"a":1 "b":2}`, `{"a":[1,2}`} {
 		if got, err := TrimObject(nil, []byte(in)); err == nil && json.Valid(got) {
 			t.Errorf("%q became %q without an error", in, got)
 		}
@@ -67,7 +68,8 @@ func TestTrimPodKeepsReadiness(t *testing.T) {
 	}
 	want := map[string]any{"name": "app", "ready": true, "started": true, "restartCount": 2.0}
 	if pod.Metadata.Labels["app"] != "demo" || len(pod.Metadata.OwnerReferences) != 1 || pod.Spec.NodeName != "node-3" ||
-		len(pod.Status.Conditions) != 4 || pod.Status.PodIP != "10.244.0.7" || !reflect.DeepEqual(pod.Status.ContainerStatuses, []map[string]any{want}) {
+		len(pod.Status.Conditions) != 4 || pod.Status.PodIP != "10.244.0.7" ||
+		!reflect.DeepEqual(pod.Status.ContainerStatuses, []map[string]any{want}) {
 		t.Errorf("trimmed to %s", got)
 	}
 	for _, gone := range []string{"managedFields", "volumes", "tolerations", "imageID", lastApplied} {
@@ -87,7 +89,8 @@ func TestIdentityIsReadInAnyOrderOfMembers(t *testing.T) {
 			t.Errorf("%s: %+v, %v", in, id, err)
 		}
 	}
-	for _, in := range []string{`{}`, `[]`, `{"metadata":{"name":"n"}}`, `{"metadata":{"resourceVersion":"x"}}`, `{"metadata":{"resourceVersion":7}}`} {
+	for _, in := range []string{`{}`, `[]`, `{"metadata":{"name":"n"}}`, `{"metadata":{"resourceVersion":"x"}}`,
+		`{"metadata":{"resourceVersion":7}}`} {
 		if id, err := identify([]byte(in)); err == nil {
 			t.Errorf("%s: %+v", in, id)
 		}
@@ -126,7 +129,8 @@ func reference(object []byte) any {
 func FuzzTrim(f *testing.F) {
 	f.Add([]byte(replicaSetBody(1, 2)))
 	f.Add([]byte(podBody(1, 2)))
-	f.Add([]byte(`{"metadata":{"managedFields":[{"f:a":{}}],"annotations":{"` + lastApplied + `":"{\"a\"}"}},"data":{"managedFields":"x\\\"]}"}}`))
+	f.Add([]byte(`{"metadata":{"managedFields":[{"f:a":{}}],"annotations":{"` + lastApplied +
+		`":"{\"a\"}"}},"data":{"managedFields":"x\\\"]}"}}`))
 	f.Add([]byte(`{"metadata":[{"managedFields":1}]}`))
 	f.Fuzz(func(t *testing.T, object []byte) {
 		got, err := TrimObject(nil, object)
@@ -142,7 +146,8 @@ func FuzzTrim(f *testing.F) {
 		}
 		// An array or a repeated key in place of metadata is not what the
 		// reference understands.
-		if strings.Count(string(object), `"metadata"`) > 1 || strings.Count(string(object), `annotations`) > 1 || bytes.Contains(object, []byte(`\u`)) {
+		if strings.Count(string(object), `"metadata"`) > 1 || strings.Count(string(object), `annotations`) > 1 ||
+			bytes.Contains(object, []byte(`\u`)) {
 			if !json.Valid(got) {
 				t.Fatalf("%s became %s", object, got)
 			}

@@ -30,9 +30,10 @@ func BenchmarkSums(b *testing.B) {
 			},
 			"leaving": func(v *series.View) bool { return v.Metadata.DeletionTimestamp != "" },
 		} {
-			defs = append(defs, series.Definition{Name: state + " " + version, Sum: &series.SumOfObjects{Resource: pods, Namespace: "drill", Value: func(v *series.View) (float64, bool) {
-				return 1, v.Metadata.Labels["version"] == version && counts(v)
-			}}})
+			defs = append(defs, series.Definition{Name: state + " " + version,
+				Sum: &series.SumOfObjects{Resource: pods, Namespace: "drill", Value: func(v *series.View) (float64, bool) {
+					return 1, v.Metadata.Labels["version"] == version && counts(v)
+				}}})
 		}
 	}
 	var wall, cpu, heap measure.Samples
@@ -79,7 +80,8 @@ func podRecording(b *testing.B, n int) []byte {
 		rv++
 		name := fmt.Sprintf("demo-6f7c9d5b7c-%s-%d", version, i)
 		f := recording.Record{T: int64(rv) * int64(time.Millisecond), Object: &recording.Object{
-			Change: change, Resource: pods, Namespace: "drill", Name: name, RV: rv, Body: podBody(name, version, phase, ready, deletion, rv),
+			Change: change, Resource: pods, Namespace: "drill", Name: name, RV: rv,
+			Body: podBody(name, version, phase, ready, deletion, rv),
 		}}
 		if err := w.Append(f); err != nil {
 			b.Fatal(err)
@@ -116,5 +118,6 @@ func podBody(name, version, phase, ready, deletion string, rv uint64) json.RawMe
 		`"labels":{"app":"demo","version":%q,"pod-template-hash":"6f7c9d5b7c"},"ownerReferences":[{"apiVersion":"apps/v1","kind":"ReplicaSet","name":"demo-6f7c9d5b7c","uid":"8b1f2f3c-1111-4222-8333-444455556666","controller":true,"blockOwnerDeletion":true}]},`+
 		`"spec":{"nodeName":"node-3","readinessGates":[{"conditionType":"reckon.dev/scripted"}]},`+
 		`"status":{"phase":%q,"conditions":[%s,%s,%s,%s],"podIP":"10.244.0.7","startTime":"2026-01-02T03:04:05Z","containerStatuses":[{"name":"app","ready":true,"restartCount":0,"started":true}]}}`,
-		name, rv, rv, deletion, version, phase, condition("Initialized", "True"), condition("PodScheduled", "True"), condition("ContainersReady", ready), condition("Ready", ready)))
+		name, rv, rv, deletion, version, phase, condition("Initialized", "True"), condition("PodScheduled", "True"),
+		condition("ContainersReady", ready), condition("Ready", ready)))
 }

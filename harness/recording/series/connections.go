@@ -218,7 +218,8 @@ func (a *historyBuilder) take(e *meshEvent) {
 // and adds a gap since the proxy's previous event.
 func (a *historyBuilder) connection(p *proxyState, t time.Duration, c *recording.Connection, ref string) {
 	if why := p.invalidReason(a, c); why != "" {
-		a.gaps = append(a.gaps, Gap{Resource: recording.ConnectionsResource, From: p.last, To: t, Reason: fmt.Sprintf("%s is said to be %s, and %s", c.Proxy, c.Event, why)})
+		a.gaps = append(a.gaps, Gap{Resource: recording.ConnectionsResource, From: p.last, To: t,
+			Reason: fmt.Sprintf("%s is said to be %s, and %s", c.Proxy, c.Event, why)})
 	}
 	if !p.started && c.Event != recording.ProxyStopped {
 		p.started = true
@@ -236,7 +237,8 @@ func (a *historyBuilder) connection(p *proxyState, t time.Duration, c *recording
 		a.end(p, t, Lost, "", ref)
 		a.fleet.Disconnections[p.absent].To, a.fleet.Disconnections[p.absent].Over = t, true
 		p.absent, p.current = -1, len(a.fleet.Connections)
-		a.fleet.Connections = append(a.fleet.Connections, Connection{Proxy: p.name, Replica: c.Replica, From: t, Admission: admission, EndReason: StillOpen})
+		a.fleet.Connections = append(a.fleet.Connections,
+			Connection{Proxy: p.name, Replica: c.Replica, From: t, Admission: admission, EndReason: StillOpen})
 		a.change(change{t: t, ref: ref, kind: c.Event, open: 1, replica: c.Replica})
 	case recording.GoAway:
 		if p.current >= 0 {

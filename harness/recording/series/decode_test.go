@@ -24,7 +24,8 @@ func same(t rapid.TB, d *decoder, text []byte) {
 func TestEveryFieldOfAViewIsDecoded(t *testing.T) {
 	t.Parallel()
 	views := rapid.MakeCustom[View](rapid.MakeConfig{Types: map[reflect.Type]*rapid.Generator[any]{
-		reflect.TypeFor[json.RawMessage](): rapid.SampledFrom([]json.RawMessage{nil, json.RawMessage(`{"matchLabels":{"a":"b"}}`), json.RawMessage(`["}"]`)}).AsAny(),
+		reflect.TypeFor[json.RawMessage](): rapid.SampledFrom([]json.RawMessage{nil, json.RawMessage(`{"matchLabels":{"a":"b"}}`),
+			json.RawMessage(`["}"]`)}).AsAny(),
 	}})
 	d := &decoder{}
 	rapid.Check(t, func(rt *rapid.T) {
@@ -43,7 +44,8 @@ func FuzzDecode(f *testing.F) {
 		`{"spec":{"http":[{"name":"p","route":[{"destination":{"host":"h"},"weight":5},{"weight":95}]},null],"subsets":[]},"Status":{"CONDITIONS":[{"type":"Ready","status":"True"}],"replicas":1}}`,
 		` { "reason" : "r" , "message" : "say \"no\"" , "count" : 3 , "involvedObject" : { "kind" : "Pod" } } `,
 		`{"status":{"pauseConditions":[{"reason":"a"},{}],"pauseConditions":[{}],"phase":"a","phase":"b"},"metadata":{"labels":{"a":"b"},"labels":{"c":null}}}`,
-		`{"spec":{"replicas":"two"}}`, `{"spec":{"http":{}}}`, `{"spec":[]}`, `{"metadata":{"labels":{"a":1}}}`, `{"status":{"conditions":[1]}}`,
+		`{"spec":{"replicas":"two"}}`, `{"spec":{"http":{}}}`, `{"spec":[]}`, `{"metadata":{"labels":{"a":1}}}`,
+		`{"status":{"conditions":[1]}}`,
 		`{"\u0073pec":{"replicas":1}}`, `{"metadata":{"labels":{"\u0061":"b"}}}`, `{"ſpec":{"replicas":1}}`, `null`, `1`, `[]`, `"a"`, `{}`,
 	} {
 		f.Add([]byte(text))

@@ -25,7 +25,8 @@ func TestEachObjectHasASeriesOfItsOwn(t *testing.T) {
 		changed(object(6, replicaSets, "b", 3, 3, 1), recording.Listed), // relisted
 		changed(object(7, replicaSets, "b", 7, 3, 1), recording.Deleted),
 	)
-	for name, want := range map[string]string{"size/n/a": "5 ", "size/n/b": "3 -1 ", "writes/n/a": "5 ", "writes/n/b": "3 3 ", "size": "", "writes": ""} {
+	for name, want := range map[string]string{"size/n/a": "5 ", "size/n/b": "3 -1 ", "writes/n/a": "5 ",
+		"writes/n/b": "3 3 ", "size": "", "writes": ""} {
 		s, err := set.Get(name)
 		if err != nil {
 			t.Error(err)

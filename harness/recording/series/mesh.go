@@ -278,7 +278,8 @@ func (b *builder) perReplica(changes []change) {
 		}
 		s := byName[name]
 		if s == nil {
-			s = &Series{Name: ConnectionsToName(name), Unit: "connections", Doc: "connections to " + name, Resources: []string{recording.ConnectionsResource}}
+			s = &Series{Name: ConnectionsToName(name), Unit: "connections", Doc: "connections to " + name,
+				Resources: []string{recording.ConnectionsResource}}
 			byName[name] = s
 			b.set.byName[s.Name] = s
 			b.set.Mesh.PerReplica = append(b.set.Mesh.PerReplica, s)

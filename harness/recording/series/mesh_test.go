@@ -36,14 +36,18 @@ func TestMeshSeries(t *testing.T) {
 		{"a replica without any has a series", series.ConnectionsToName("i1"), "0@0s",
 			two().Connect(s, "i0", "a", "b")},
 		{"replicas count while they are Ready", series.ReadyReplicasName, "1@0s 2@1s 1@2s 0@3s 1@4s",
-			recordingtest.NewConnectionEvents().Replica(0, recording.ReplicaReady, "i0").Replica(s, recording.ReplicaStarted, "i1").Replica(s, recording.ReplicaReady, "i1", "i1").
-				Replica(2*s, recording.ReplicaUnready, "i0").Replica(3*s, recording.ReplicaGone, "i0", "i1").Replica(4*s, recording.ReplicaReady, "i0")},
+			recordingtest.NewConnectionEvents().Replica(0, recording.ReplicaReady, "i0").Replica(s,
+				recording.ReplicaStarted, "i1").Replica(s,
+				recording.ReplicaReady, "i1", "i1").
+				Replica(2*s, recording.ReplicaUnready, "i0").Replica(3*s, recording.ReplicaGone, "i0", "i1").Replica(4*s,
+				recording.ReplicaReady, "i0")},
 		{"what is open to none of them is unplaced", series.OnUnreadyReplicasName, "0@0s 1@2s 3@3s",
 			two().Connect(s, "i0", "a", "b").Connect(2*s, "", "c").Replica(3*s, recording.ReplicaUnready, "i0")},
 		{"one of two has all", series.CoVName, "100@1s", two().Connect(s, "i0", "a", "b")},
 		{"three and one", series.CoVName, "100@1s 0@2s 33.3333@3s 50@4s",
 			two().Begin(0, "e").Connect(s, "i0", "a").Connect(2*s, "i1", "b").Connect(3*s, "i0", "c").Connect(4*s, "i0", "d")},
-		{"a replica that is not Ready does not count", series.CoVName, "100@1s 0@2s", two().Connect(s, "i0", "a").Replica(2*s, recording.ReplicaUnready, "i1")},
+		{"a replica that is not Ready does not count", series.CoVName, "100@1s 0@2s",
+			two().Connect(s, "i0", "a").Replica(2*s, recording.ReplicaUnready, "i1")},
 		{"the most by the mean", series.MaxOverMeanName, "2@1s 1.5@2s", two().Connect(s, "i0", "a", "b", "c").Connect(2*s, "i1", "d")},
 		{"what happens at one instant is one point", series.CoVName, "0@1s 100@2s",
 			two().Connect(s, "i0", "a").Connect(s, "i1", "b").Close(2*s, "", "a").Connect(2*s, "i1", "a")},
@@ -77,7 +81,8 @@ func gapsOf(set *series.Set, resources ...string) string {
 
 func TestMeshEventsAreSortedByEventTime(t *testing.T) {
 	t.Parallel()
-	f := recordingtest.NewConnectionEvents().Begin(0, "a").Connect(time.Second, "i0", "a").Replica(500*time.Millisecond, recording.ReplicaReady, "i0")
+	f := recordingtest.NewConnectionEvents().Begin(0, "a").Connect(time.Second, "i0", "a").Replica(500*time.Millisecond,
+		recording.ReplicaReady, "i0")
 	for i := range f.Facts {
 		f.Facts[i].T = int64(3 * time.Second)
 	}
@@ -121,11 +126,14 @@ func TestInconsistentEventsLeaveAGap(t *testing.T) {
 		fleet *recordingtest.ConnectionEvents
 		want  string
 	}{
-		{"a connection of a proxy that has not begun", recordingtest.NewConnectionEvents().Connect(s, "i0", "a"), "0s-1s a is said to be connected, and it has not begun"},
+		{"a connection of a proxy that has not begun", recordingtest.NewConnectionEvents().Connect(s, "i0", "a"),
+			"0s-1s a is said to be connected, and it has not begun"},
 		{"a proxy that begins twice", begun().Begin(2*s, "a"), "1s-2s a is said to be begun, and it was there before"},
 		{"an end without a connection", begun().Close(2*s, "", "a"), "1s-2s a is said to be closed, and it has no connection"},
-		{"a second connection", begun().Connect(2*s, "i0", "a").Connect(3*s, "i1", "a"), "2s-3s a is said to be connected, and it has a connection"},
-		{"a refusal of one that is connected", begun().Connect(2*s, "i0", "a").Reject(3*s, "Unavailable", "a"), "2s-3s a is said to be rejected, and it has a connection"},
+		{"a second connection", begun().Connect(2*s, "i0", "a").Connect(3*s, "i1", "a"),
+			"2s-3s a is said to be connected, and it has a connection"},
+		{"a refusal of one that is connected", begun().Connect(2*s, "i0", "a").Reject(3*s, "Unavailable", "a"),
+			"2s-3s a is said to be rejected, and it has a connection"},
 		{"the end of another connection", &recordingtest.ConnectionEvents{Facts: append(begun().Connect(2*s, "i0", "a").Facts,
 			recording.Record{Connection: &recording.Connection{Event: recording.Closed, Proxy: "a", Replica: "i1", AtNS: int64(3 * s)}})},
 			"2s-3s a is said to be closed, and its connection is to i0"},
@@ -152,7 +160,8 @@ func TestConnectionsAndDisconnections(t *testing.T) {
 		Reject(6*s, "Unavailable", "b", "e").Reject(7*s, "Unavailable", "b").Connect(8*s, "i1", "b").Leave(9*s, "d", "e")
 	set := read(t, 10_000, series.MeshDefinitions(), f.Facts...)
 	connection := func(proxy, replica string, from, to, asked time.Duration, because series.EndReason, code string) series.Connection {
-		return series.Connection{Proxy: proxy, Replica: replica, From: from * s, To: to * s, GoAwayAt: asked * s, EndReason: because, Code: code}
+		return series.Connection{Proxy: proxy, Replica: replica, From: from * s, To: to * s, GoAwayAt: asked * s,
+			EndReason: because, Code: code}
 	}
 	want := []series.Connection{
 		connection("a", "i0", 1, 4, 3, series.AfterGoAway, "Unavailable"), connection("b", "i0", 1, 4, 0, series.Lost, "Unavailable"),
@@ -177,11 +186,13 @@ func TestConnectionsAndDisconnections(t *testing.T) {
 		t.Errorf("%d refusals and %d absences over, want 3 and 6: %+v", rejects, over, set.Mesh.Disconnections)
 	}
 	all := series.Interval{To: 10 * s}
-	if got := fmt.Sprint(set.Mesh.Lifetimes(all, series.AfterGoAway, series.Lost), set.Mesh.Lifetimes(all, series.ClosedByProxy)); got != "[3s 3s] [4s]" {
+	if got := fmt.Sprint(set.Mesh.Lifetimes(all, series.AfterGoAway, series.Lost),
+		set.Mesh.Lifetimes(all, series.ClosedByProxy)); got != "[3s 3s] [4s]" {
 		t.Errorf("lifetimes %s", got)
 	}
 	ages := set.Mesh.Ages(series.Interval{From: 2 * s, To: 8 * s}, 3*s, 2*s)
-	if diff := cmp.Diff([]series.AgeColumn{{2 * s, []int{4, 0, 0, 0}}, {5 * s, []int{0, 0, 1, 0}}, {8 * s, []int{1, 1, 0, 1}}}, ages); diff != "" {
+	if diff := cmp.Diff([]series.AgeColumn{{2 * s, []int{4, 0, 0, 0}}, {5 * s, []int{0, 0, 1, 0}}, {8 * s, []int{1, 1, 0, 1}}},
+		ages); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -189,12 +200,14 @@ func TestConnectionsAndDisconnections(t *testing.T) {
 func TestAttemptsThatWereAccepted(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
-	f := recordingtest.NewConnectionEvents().Begin(0, "a").Reject(2*s, "ResourceExhausted", "a").Reject(3*s, "Unavailable", "a").Connect(5*s, "i0", "a")
+	f := recordingtest.NewConnectionEvents().Begin(0, "a").Reject(2*s, "ResourceExhausted", "a").Reject(3*s,
+		"Unavailable", "a").Connect(5*s, "i0", "a")
 	refused, connected := f.Facts[1].Connection, f.Facts[3].Connection
 	refused.Replica, refused.TookNS, refused.AcceptedNS = "i1", int64(2*s), int64(s)
 	connected.TookNS, connected.AcceptedNS = int64(s), int64(s/4)
 	set := read(t, 10_000, series.MeshDefinitions(), f.Facts...)
-	want := []series.Attempt{{Replica: "i1", To: 2 * s, Accepted: s}, {Replica: "i0", From: 4 * s, To: 5 * s, Accepted: 4*s + s/4, Admitted: true}}
+	want := []series.Attempt{{Replica: "i1", To: 2 * s, Accepted: s},
+		{Replica: "i0", From: 4 * s, To: 5 * s, Accepted: 4*s + s/4, Admitted: true}}
 	if diff := cmp.Diff(want, set.Mesh.Attempts); diff != "" {
 		t.Error(diff)
 	}
@@ -206,9 +219,11 @@ func TestAttemptsThatWereAccepted(t *testing.T) {
 func TestReplicaReadyIntervals(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
-	f := recordingtest.NewConnectionEvents().Replica(0, recording.ReplicaStarted, "i0", "i1").Replica(s, recording.ReplicaReady, "i0", "i1").
+	f := recordingtest.NewConnectionEvents().Replica(0, recording.ReplicaStarted, "i0", "i1").Replica(s,
+		recording.ReplicaReady, "i0", "i1").
 		Replica(2*s, recording.ReplicaGone, "i0").Replica(3*s, recording.ReplicaReady, "i0").Replica(4*s, recording.ReplicaUnready, "i1")
-	f.Facts = append(f.Facts, recording.Record{Replica: &recording.Replica{Name: "i1", Event: recording.ReplicaGone, AtNS: int64(5 * s), How: "eviction"}})
+	f.Facts = append(f.Facts, recording.Record{Replica: &recording.Replica{Name: "i1", Event: recording.ReplicaGone,
+		AtNS: int64(5 * s), How: "eviction"}})
 	set := read(t, 6000, nil, f.Facts...)
 	var got []string
 	for _, r := range set.Mesh.Replicas {
@@ -231,7 +246,8 @@ func TestLateTicksAreFoundByTheirTime(t *testing.T) {
 		from, to   int
 		wantByMSes string
 	}{
-		{recording.FleetSampler, 2000, 2599, "[]"}, {recording.FleetSampler, 2000, 2600, "[400ms]"}, {recording.FleetSampler, 3001, 9000, "[]"},
+		{recording.FleetSampler, 2000, 2599, "[]"}, {recording.FleetSampler, 2000, 2600, "[400ms]"},
+		{recording.FleetSampler, 3001, 9000, "[]"},
 		{"metrics", 0, 10_000, "[100ms]"}, {"metrics", 0, 2899, "[]"}, {"none", 0, 10_000, "[]"},
 	} {
 		var got []time.Duration
@@ -293,7 +309,8 @@ func history(t *rapid.T) (f *recordingtest.ConnectionEvents, end time.Duration) 
 		what := rapid.IntRange(0, 3).Draw(t, "what")
 		switch {
 		case what == 0 && replica != "":
-			f.Replica(end, rapid.SampledFrom([]recording.ReplicaEvent{recording.ReplicaReady, recording.ReplicaUnready, recording.ReplicaGone}).Draw(t, "replica is"), replica)
+			f.Replica(end, rapid.SampledFrom([]recording.ReplicaEvent{recording.ReplicaReady, recording.ReplicaUnready,
+				recording.ReplicaGone}).Draw(t, "replica is"), replica)
 		case state[proxy] == "":
 			f.Begin(end, proxy)
 			state[proxy] = "there"

@@ -16,7 +16,8 @@ var resources = []string{virtualServices, replicaSets, rollouts}
 
 var propertyDefs = []series.Definition{
 	size("weight", virtualServices), size("size", replicaSets), available("available", replicaSets), size("index", rollouts),
-	{Name: "load", Derive: &series.Derived{Inputs: []string{"weight", "available"}, Value: func(in []float64) float64 { return in[0] / max(in[1], 1) }}},
+	{Name: "load", Derive: &series.Derived{Inputs: []string{"weight", "available"},
+		Value: func(in []float64) float64 { return in[0] / max(in[1], 1) }}},
 }
 
 // writes generates a random write history: each resource's versions, in order.
@@ -24,7 +25,8 @@ func writes(t *rapid.T) map[string][]recording.Record {
 	out := map[string][]recording.Record{}
 	for i := range rapid.IntRange(1, 30).Draw(t, "writes") {
 		resource := rapid.SampledFrom(resources).Draw(t, "resource")
-		out[resource] = append(out[resource], object(0, resource, resource[:1], uint64(i+1), rapid.IntRange(0, 3).Draw(t, "size"), rapid.IntRange(0, 3).Draw(t, "available")))
+		out[resource] = append(out[resource],
+			object(0, resource, resource[:1], uint64(i+1), rapid.IntRange(0, 3).Draw(t, "size"), rapid.IntRange(0, 3).Draw(t, "available")))
 	}
 	return out
 }

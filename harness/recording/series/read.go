@@ -136,7 +136,8 @@ func checkDefinitions(defs []Definition) error {
 	known := map[string]bool{}
 	for _, d := range defs {
 		sources := 0
-		for _, set := range []bool{d.Object != nil, d.Each != nil, d.Sum != nil, d.Log != nil, d.Call != nil, d.Sample != nil, d.Traffic != nil, d.Mesh != nil, d.Derive != nil} {
+		for _, set := range []bool{d.Object != nil, d.Each != nil, d.Sum != nil, d.Log != nil, d.Call != nil,
+			d.Sample != nil, d.Traffic != nil, d.Mesh != nil, d.Derive != nil} {
 			if set {
 				sources++
 			}
@@ -258,7 +259,8 @@ func (b *builder) add(f *recording.Record) error {
 	case f.Step != nil:
 		b.step(f.At(), f.Step)
 	case f.Gap != nil:
-		b.set.Gaps = append(b.set.Gaps, Gap{f.Gap.Resource, time.Duration(f.Gap.FromNS), time.Duration(f.Gap.ToNS), f.Gap.Lossless, f.Gap.Reason})
+		b.set.Gaps = append(b.set.Gaps,
+			Gap{f.Gap.Resource, time.Duration(f.Gap.FromNS), time.Duration(f.Gap.ToNS), f.Gap.Lossless, f.Gap.Reason})
 	case f.Late != nil:
 		b.late(f.At(), f.Late)
 	case f.Fault != nil:

@@ -63,10 +63,12 @@ func RequestDefinitions(client string, versions ...string) []Definition {
 		}
 	}
 	for _, cause := range recording.Causes() {
-		out = append(out, def(FailureRateName(client, cause), "1/s", fmt.Sprintf("requests that failed within 1 s: %s", cause), second, PerSecond(CountFailed(cause))))
+		out = append(out, def(FailureRateName(client, cause), "1/s", fmt.Sprintf("requests that failed within 1 s: %s", cause),
+			second, PerSecond(CountFailed(cause))))
 	}
 	for _, version := range versions {
-		out = append(out, def(SucceededName(client, version), "requests", "requests that "+version+" answered so far", Cumulative, CountSucceeded(version)))
+		out = append(out, def(SucceededName(client, version), "requests", "requests that "+version+" answered so far",
+			Cumulative, CountSucceeded(version)))
 		out = append(out, ShareDefinitions(ShareName(client, version), client, version, second, errorBar)...)
 	}
 	return out

@@ -25,7 +25,8 @@ const (
 // object returns the record of an object with spec.replicas and status.availableReplicas.
 func object(ms int, resource, name string, rv uint64, size, available int) recording.Record {
 	body := fmt.Sprintf(`{"metadata":{"name":%q},"spec":{"replicas":%d},"status":{"availableReplicas":%d}}`, name, size, available)
-	return recording.Record{T: at(ms), Object: &recording.Object{Change: recording.Modified, Resource: resource, Namespace: "n", Name: name, RV: rv, Body: json.RawMessage(body)}}
+	return recording.Record{T: at(ms), Object: &recording.Object{Change: recording.Modified, Resource: resource,
+		Namespace: "n", Name: name, RV: rv, Body: json.RawMessage(body)}}
 }
 
 func changed(f recording.Record, c recording.Change) recording.Record {
@@ -155,17 +156,20 @@ func TestSeriesHoldTheChangesOfTheirSource(t *testing.T) {
 		},
 		"equal values are merged, the first stays": {
 			size("s", replicaSets),
-			[]recording.Record{object(1, replicaSets, "a", 1, 2, 0), object(2, replicaSets, "a", 2, 2, 1), object(3, replicaSets, "a", 3, 2, 2), object(4, replicaSets, "a", 4, 3, 2)},
+			[]recording.Record{object(1, replicaSets, "a", 1, 2, 0), object(2, replicaSets, "a", 2, 2, 1),
+				object(3, replicaSets, "a", 3, 2, 2), object(4, replicaSets, "a", 4, 3, 2)},
 			"2@1 3@4",
 		},
 		"a value that comes back is a point again": {
 			size("s", replicaSets),
-			[]recording.Record{object(1, replicaSets, "a", 1, 2, 0), object(2, replicaSets, "a", 2, 3, 0), object(3, replicaSets, "a", 3, 2, 0)},
+			[]recording.Record{object(1, replicaSets, "a", 1, 2, 0), object(2, replicaSets, "a", 2, 3, 0),
+				object(3, replicaSets, "a", 3, 2, 0)},
 			"2@1 3@2 2@3",
 		},
 		"objects of a list are put in the store's order": {
 			size("s", replicaSets),
-			[]recording.Record{changed(object(1, replicaSets, "a", 9, 3, 0), recording.Listed), changed(object(2, replicaSets, "b", 5, 2, 0), recording.Listed)},
+			[]recording.Record{changed(object(1, replicaSets, "a", 9, 3, 0), recording.Listed),
+				changed(object(2, replicaSets, "b", 5, 2, 0), recording.Listed)},
 			"2@2 3@1",
 		},
 		"the value of the list is not repeated when it is listed anew": {
@@ -215,13 +219,15 @@ func TestSeriesHoldTheChangesOfTheirSource(t *testing.T) {
 		},
 		"samples by name": {
 			series.Definition{Name: "s", Sample: &series.FromSample{Series: "queue"}},
-			[]recording.Record{sample(1, "queue", 1.5, nil), sample(2, "other", 2, nil), sample(3, "queue", 1.5, nil), sample(4, "queue", 3, nil)},
+			[]recording.Record{sample(1, "queue", 1.5, nil), sample(2, "other", 2, nil), sample(3, "queue", 1.5, nil),
+				sample(4, "queue", 3, nil)},
 			"1.5@1 3@4",
 		},
 		"samples by labels": {
 			series.Definition{Name: "s", Sample: &series.FromSample{Series: "queue", Labels: map[string]string{"pod": "a"}}},
 			[]recording.Record{
-				sample(1, "queue", 1, map[string]string{"pod": "a", "node": "x"}), sample(2, "queue", 2, map[string]string{"pod": "b"}), sample(3, "queue", 3, nil),
+				sample(1, "queue", 1, map[string]string{"pod": "a", "node": "x"}),
+				sample(2, "queue", 2, map[string]string{"pod": "b"}), sample(3, "queue", 3, nil),
 			},
 			"1@1",
 		},
@@ -257,7 +263,8 @@ func TestMemoryIsBoundedByChanges(t *testing.T) {
 
 func TestPointsNameTheObjectVersion(t *testing.T) {
 	t.Parallel()
-	double := series.Definition{Name: "double", Derive: &series.Derived{Inputs: []string{"size", "weight"}, Value: func(in []float64) float64 { return 2 * in[0] }}}
+	double := series.Definition{Name: "double",
+		Derive: &series.Derived{Inputs: []string{"size", "weight"}, Value: func(in []float64) float64 { return 2 * in[0] }}}
 	set := read(t, 10, []series.Definition{size("size", replicaSets), size("weight", virtualServices), double},
 		object(1, replicaSets, "a", 41, 2, 0), object(2, virtualServices, "d", 42, 5, 0))
 	want := series.Point{T: ms(2), RV: 42, Value: series.Number(4), Ref: "replicasets.apps/a@41, virtualservices.networking.istio.io/d@42"}
@@ -295,8 +302,10 @@ func TestJoin(t *testing.T) {
 	defs := []series.Definition{
 		size("size", replicaSets), available("available", replicaSets), size("weight", virtualServices),
 		{Name: "queue", Sample: &series.FromSample{Series: "queue"}},
-		{Name: "load", Derive: &series.Derived{Inputs: []string{"weight", "available"}, Value: func(in []float64) float64 { return in[0] / max(in[1], 1) }}},
-		{Name: "mixed", Derive: &series.Derived{Inputs: []string{"weight", "queue"}, Value: func(in []float64) float64 { return in[0] + in[1] }}},
+		{Name: "load", Derive: &series.Derived{Inputs: []string{"weight", "available"},
+			Value: func(in []float64) float64 { return in[0] / max(in[1], 1) }}},
+		{Name: "mixed", Derive: &series.Derived{Inputs: []string{"weight", "queue"},
+			Value: func(in []float64) float64 { return in[0] + in[1] }}},
 	}
 	facts := []recording.Record{
 		object(10, virtualServices, "d", 1, 0, 0), object(20, replicaSets, "a", 2, 20, 20),
@@ -309,12 +318,14 @@ func TestJoin(t *testing.T) {
 		names []string
 		want  string
 	}{
-		"from the moment that all are known":  {whole, []string{"weight", "available"}, "0/20[20-30] 0/1[30-40] 100/1[40-50] 100/2[50-100]"},
-		"one object version is one state":     {whole, []string{"available", "size"}, "20/20[20-30] 1/2[30-50] 2/20[50-100]"},
-		"the same series twice":               {whole, []string{"weight", "weight"}, "0/0[10-40] 100/100[40-100]"},
-		"a window that begins in the middle":  {series.Interval{From: ms(35), To: ms(45)}, []string{"weight", "available"}, "0/1[35-40] 100/1[40-45]"},
-		"a window that begins at a change":    {series.Interval{From: ms(40), To: ms(45)}, []string{"weight", "available"}, "100/1[40-45]"},
-		"a window that ends at a change":      {series.Interval{From: ms(35), To: ms(40)}, []string{"weight", "available"}, "0/1[35-40] 100/1[40-40]"},
+		"from the moment that all are known": {whole, []string{"weight", "available"}, "0/20[20-30] 0/1[30-40] 100/1[40-50] 100/2[50-100]"},
+		"one object version is one state":    {whole, []string{"available", "size"}, "20/20[20-30] 1/2[30-50] 2/20[50-100]"},
+		"the same series twice":              {whole, []string{"weight", "weight"}, "0/0[10-40] 100/100[40-100]"},
+		"a window that begins in the middle": {series.Interval{From: ms(35), To: ms(45)}, []string{"weight", "available"},
+			"0/1[35-40] 100/1[40-45]"},
+		"a window that begins at a change": {series.Interval{From: ms(40), To: ms(45)}, []string{"weight", "available"}, "100/1[40-45]"},
+		"a window that ends at a change": {series.Interval{From: ms(35), To: ms(40)}, []string{"weight", "available"},
+			"0/1[35-40] 100/1[40-40]"},
 		"a window before all are known":       {series.Interval{To: ms(15)}, []string{"weight", "available"}, ""},
 		"a window that begins before":         {series.Interval{From: ms(5), To: ms(25)}, []string{"weight", "available"}, "0/20[20-25]"},
 		"a window of one instant":             {series.Interval{From: ms(35), To: ms(35)}, []string{"weight", "available"}, "0/1[35-35]"},
@@ -380,10 +391,13 @@ func TestStepsGapsAndFaultsAreKept(t *testing.T) {
 	t.Parallel()
 	set := read(t, 100, nil,
 		step(1, "deploy", "begin", ""), step(5, "deploy", "end", ""),
-		step(6, "roll back", "begin", ""), step(7, "escape", "begin", ""), step(9, "roll back", "end", "v1 promoted: not reached within 1m0s"),
+		step(6, "roll back", "begin", ""), step(7, "escape", "begin", ""),
+		step(9, "roll back", "end", "v1 promoted: not reached within 1m0s"),
 		step(20, "deploy", "begin", ""), step(30, "stray", "end", ""),
-		recording.Record{T: at(40), Gap: &recording.Gap{Resource: replicaSets, FromNS: at(31), ToNS: at(39), Lossless: true, Reason: "the server closed the watch"}},
-		recording.Record{T: at(41), Late: &recording.LateTick{Sampler: "traffic", ByNS: 5}}, recording.Record{T: at(42), Late: &recording.LateTick{Sampler: "traffic", ByNS: 6}},
+		recording.Record{T: at(40), Gap: &recording.Gap{Resource: replicaSets, FromNS: at(31), ToNS: at(39),
+			Lossless: true, Reason: "the server closed the watch"}},
+		recording.Record{T: at(41), Late: &recording.LateTick{Sampler: "traffic", ByNS: 5}},
+		recording.Record{T: at(42), Late: &recording.LateTick{Sampler: "traffic", ByNS: 6}},
 		recording.Record{T: at(50), Fault: &recording.Fault{What: "kwok", Detail: "exited"}},
 		recording.Record{T: at(51), Call: &recording.APICall{Verb: "patch", Resource: rollouts, Name: "drill"}})
 	steps := []series.ScriptStep{
@@ -454,14 +468,20 @@ func TestInvalidDefinitionsAreRejected(t *testing.T) {
 		defs []series.Definition
 		want string
 	}{
-		"no source":              {[]series.Definition{{Name: "a"}}, `bad series definition: "a" has 0 sources, expected one`},
-		"two sources":            {[]series.Definition{both}, `bad series definition: "b" has 2 sources, expected one`},
-		"the same name twice":    {[]series.Definition{size("a", replicaSets), size("a", rollouts)}, `bad series definition: "a" is defined twice`},
-		"an input that is not":   {[]series.Definition{derived("a", constant(1), "b")}, `bad series definition: "a" is derived from "b", which is not defined before it`},
-		"an input that is later": {[]series.Definition{derived("a", constant(1), "s"), size("s", replicaSets)}, `bad series definition: "a" is derived from "s", which is not defined before it`},
-		"itself as input":        {[]series.Definition{derived("a", constant(1), "a")}, `bad series definition: "a" is derived from "a", which is not defined before it`},
-		"not a number":           {[]series.Definition{size("s", replicaSets), derived("a", constant(math.NaN()), "s")}, `series "a": bad series definition: the value for [2] is NaN, expected a finite number`},
-		"infinity":               {[]series.Definition{size("s", replicaSets), derived("a", constant(math.Inf(1)), "s")}, `series "a": bad series definition: the value for [2] is +Inf, expected a finite number`},
+		"no source":   {[]series.Definition{{Name: "a"}}, `bad series definition: "a" has 0 sources, expected one`},
+		"two sources": {[]series.Definition{both}, `bad series definition: "b" has 2 sources, expected one`},
+		"the same name twice": {[]series.Definition{size("a", replicaSets), size("a", rollouts)},
+			`bad series definition: "a" is defined twice`},
+		"an input that is not": {[]series.Definition{derived("a", constant(1), "b")},
+			`bad series definition: "a" is derived from "b", which is not defined before it`},
+		"an input that is later": {[]series.Definition{derived("a", constant(1), "s"), size("s", replicaSets)},
+			`bad series definition: "a" is derived from "s", which is not defined before it`},
+		"itself as input": {[]series.Definition{derived("a", constant(1), "a")},
+			`bad series definition: "a" is derived from "a", which is not defined before it`},
+		"not a number": {[]series.Definition{size("s", replicaSets), derived("a", constant(math.NaN()), "s")},
+			`series "a": bad series definition: the value for [2] is NaN, expected a finite number`},
+		"infinity": {[]series.Definition{size("s", replicaSets), derived("a", constant(math.Inf(1)), "s")},
+			`series "a": bad series definition: the value for [2] is +Inf, expected a finite number`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -477,7 +497,8 @@ func TestUndecodableObjectIsAnError(t *testing.T) {
 	t.Parallel()
 	bad := object(1, replicaSets, "a", 7, 2, 0)
 	bad.Object.Body = json.RawMessage(`{"spec":{"replicas":"two"}}`)
-	if _, err := tryRead(t, 10, []series.Definition{size("s", replicaSets)}, bad); err == nil || !strings.HasPrefix(err.Error(), "replicasets.apps a@7: ") {
+	if _, err := tryRead(t, 10, []series.Definition{size("s", replicaSets)}, bad); err == nil ||
+		!strings.HasPrefix(err.Error(), "replicasets.apps a@7: ") {
 		t.Errorf("error %v", err)
 	}
 	if _, err := tryRead(t, 10, nil, bad); err != nil {
@@ -499,7 +520,8 @@ func TestNames(t *testing.T) {
 func TestValues(t *testing.T) {
 	t.Parallel()
 	for want, v := range map[string]series.Value{
-		"100": series.Number(100), "0": {}, "6.66667": series.Number(20.0 / 3), "-1.5": series.Number(-1.5), "Healthy": series.Text("Healthy"), "1e+09": series.Number(1e9),
+		"100": series.Number(100), "0": {}, "6.66667": series.Number(20.0 / 3), "-1.5": series.Number(-1.5),
+		"Healthy": series.Text("Healthy"), "1e+09": series.Number(1e9),
 	} {
 		if got := v.String(); got != want {
 			t.Errorf("%q, want %q", got, want)
@@ -513,11 +535,13 @@ func TestCallSeriesAreEventsOrStates(t *testing.T) {
 		return recording.Record{T: at(ms), Call: &recording.APICall{Verb: "create", Resource: resource, Name: "n/p", Code: code}}
 	}
 	for holds, want := range map[bool]string{false: "429@10 429@40 201@50", true: "429@10 201@50"} {
-		def := series.Definition{Name: "s", Call: &series.FromCall{Resource: "pods/eviction", IsState: holds, Value: func(c *recording.APICall) (series.Value, bool) {
-			return series.Number(float64(c.Code)), c.Code != 0
-		}}}
+		def := series.Definition{Name: "s",
+			Call: &series.FromCall{Resource: "pods/eviction", IsState: holds, Value: func(c *recording.APICall) (series.Value, bool) {
+				return series.Number(float64(c.Code)), c.Code != 0
+			}}}
 		set := read(t, 100, []series.Definition{def},
-			call(10, "pods/eviction", 429), call(20, "pods", 201), call(30, "pods/eviction", 0), call(40, "pods/eviction", 429), call(50, "pods/eviction", 201))
+			call(10, "pods/eviction", 429), call(20, "pods", 201), call(30, "pods/eviction", 0),
+			call(40, "pods/eviction", 429), call(50, "pods/eviction", 201))
 		if got := pointsOf(t, set, "s"); got != want {
 			t.Errorf("holds %t: points %s, want %s", holds, got, want)
 		}

@@ -60,7 +60,8 @@ func (b *builder) xdsSlice(t time.Duration, o *recording.Object) error {
 				return *condition
 			}
 			c.Endpoints = append(c.Endpoints, kubeproxy.Endpoint{
-				Pod: e.TargetRef.Name, Ready: is(e.Conditions.Ready, true), Serving: is(e.Conditions.Serving, true), Terminating: is(e.Conditions.Terminating, false),
+				Pod: e.TargetRef.Name, Ready: is(e.Conditions.Ready, true), Serving: is(e.Conditions.Serving, true),
+				Terminating: is(e.Conditions.Terminating, false),
 			})
 		}
 	}

@@ -16,8 +16,10 @@ import (
 
 // sliceFact returns the record of an EndpointSlice with one endpoint.
 func sliceFact(at time.Duration, change recording.Change, namespace, service, addresses, conditions string) recording.Record {
-	body := fmt.Sprintf(`{"metadata":{"labels":{"kubernetes.io/service-name":%q}},"addressType":%q,"endpoints":[{"targetRef":{"name":"i0"},"conditions":%s}]}`, service, addresses, conditions)
-	return recording.Record{T: int64(at), Object: &recording.Object{Change: change, Resource: series.EndpointSlices, Namespace: namespace, Name: "s", Body: json.RawMessage(body)}}
+	body := fmt.Sprintf(`{"metadata":{"labels":{"kubernetes.io/service-name":%q}},"addressType":%q,"endpoints":[{"targetRef":{"name":"i0"},"conditions":%s}]}`,
+		service, addresses, conditions)
+	return recording.Record{T: int64(at), Object: &recording.Object{Change: change, Resource: series.EndpointSlices,
+		Namespace: namespace, Name: "s", Body: json.RawMessage(body)}}
 }
 
 func line(component, text string) recording.Record {
@@ -51,14 +53,17 @@ func TestServiceHistoryIsRead(t *testing.T) {
 	if diff := cmp.Diff(want, read(t, 5000, series.MeshDefinitions(), facts...).Mesh.Service); diff != "" {
 		t.Error(diff)
 	}
-	if _, err := tryRead(t, 5000, series.MeshDefinitions(), recording.Record{Object: &recording.Object{Resource: series.EndpointSlices, Namespace: "istio-system", Name: "s", Body: json.RawMessage(`{"endpoints":1}`)}}); err == nil {
+	if _, err := tryRead(t, 5000, series.MeshDefinitions(),
+		recording.Record{Object: &recording.Object{Resource: series.EndpointSlices, Namespace: "istio-system",
+			Name: "s", Body: json.RawMessage(`{"endpoints":1}`)}}); err == nil {
 		t.Error("no error of a slice that cannot be read")
 	}
 }
 
 func TestProcessesHaveNoService(t *testing.T) {
 	t.Parallel()
-	facts := append(recordingtest.NewConnectionEvents().Replica(0, recording.ReplicaReady, "i0").Facts, sliceFact(0, recording.Listed, "drill", "web", "IPv4", `{}`))
+	facts := append(recordingtest.NewConnectionEvents().Replica(0, recording.ReplicaReady, "i0").Facts,
+		sliceFact(0, recording.Listed, "drill", "web", "IPv4", `{}`))
 	if got := read(t, 5000, series.MeshDefinitions(), facts...).Mesh.Service; got != nil {
 		t.Errorf("%+v", got)
 	}
@@ -67,7 +72,8 @@ func TestProcessesHaveNoService(t *testing.T) {
 func TestPodTerminationTimes(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
-	fleet := recordingtest.NewConnectionEvents().Replica(0, recording.ReplicaReady, "i0").Replica(s, recording.ReplicaUnready, "i0").Replica(2*s, recording.ReplicaStopped, "i0").Replica(3*s, recording.ReplicaGone, "i0")
+	fleet := recordingtest.NewConnectionEvents().Replica(0, recording.ReplicaReady, "i0").Replica(s,
+		recording.ReplicaUnready, "i0").Replica(2*s, recording.ReplicaStopped, "i0").Replica(3*s, recording.ReplicaGone, "i0")
 	r := read(t, 5000, series.MeshDefinitions(), fleet.Facts...).Mesh.Replicas[0]
 	if r.Stopped != 2*s || r.Gone != 3*s || r.Ready[0].To != s {
 		t.Errorf("%+v", r)

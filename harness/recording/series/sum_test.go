@@ -61,7 +61,8 @@ func TestSumsAreInVersionOrder(t *testing.T) {
 		},
 		"a deleted object counts no more": {
 			sumOf("s", pods),
-			[]recording.Record{one(1, "a", 1), one(2, "b", 2), changed(one(3, "a", 3), recording.Deleted), changed(one(4, "b", 4), recording.Deleted)},
+			[]recording.Record{one(1, "a", 1), one(2, "b", 2), changed(one(3, "a", 3), recording.Deleted),
+				changed(one(4, "b", 4), recording.Deleted)},
 			"0@0 1@1 2@2 1@3 0@4",
 		},
 		"an object that comes back counts again": {
@@ -76,20 +77,23 @@ func TestSumsAreInVersionOrder(t *testing.T) {
 		},
 		"an object can stop counting, and begin again": {
 			sumOf("s", pods),
-			[]recording.Record{one(1, "a", 1), one(2, "b", 2), done(one(3, "a", 3)), one(4, "a", 4), done(one(5, "b", 5)), changed(done(one(6, "b", 6)), recording.Deleted)},
+			[]recording.Record{one(1, "a", 1), one(2, "b", 2), done(one(3, "a", 3)), one(4, "a", 4),
+				done(one(5, "b", 5)), changed(done(one(6, "b", 6)), recording.Deleted)},
 			"0@0 1@1 2@2 1@3 2@4 1@5",
 		},
 		"a list is by name, its totals in the store's order": {
 			sumOf("s", pods),
 			[]recording.Record{
-				changed(object(1, pods, "a", 9, 1, 0), recording.Listed), changed(object(2, pods, "b", 5, 2, 0), recording.Listed), changed(object(3, pods, "c", 3, 4, 0), recording.Listed),
+				changed(object(1, pods, "a", 9, 1, 0), recording.Listed), changed(object(2, pods, "b", 5, 2, 0), recording.Listed),
+				changed(object(3, pods, "c", 3, 4, 0), recording.Listed),
 				object(4, pods, "d", 10, 8, 0),
 			},
 			"0@0 4@3 6@2 7@1 15@4",
 		},
 		"two objects that vanish at one list's version are one point": {
 			sumOf("s", pods),
-			[]recording.Record{one(1, "a", 1), one(2, "b", 2), one(3, "c", 3), changed(one(8, "a", 7), recording.Deleted), changed(one(9, "c", 7), recording.Deleted)},
+			[]recording.Record{one(1, "a", 1), one(2, "b", 2), one(3, "c", 3), changed(one(8, "a", 7), recording.Deleted),
+				changed(one(9, "c", 7), recording.Deleted)},
 			"0@0 1@1 2@2 3@3 1@9",
 		},
 		"one that comes and one that goes at one version leave no point": {
@@ -99,7 +103,8 @@ func TestSumsAreInVersionOrder(t *testing.T) {
 		},
 		"other namespaces are left out": {
 			inNamespace,
-			[]recording.Record{one(1, "a", 1), in(one(2, "b", 2), "m"), changed(in(one(3, "a", 3), "m"), recording.Deleted), one(4, "b", 4)},
+			[]recording.Record{one(1, "a", 1), in(one(2, "b", 2), "m"), changed(in(one(3, "a", 3), "m"), recording.Deleted),
+				one(4, "b", 4)},
 			"0@0 1@1 2@4",
 		},
 		"the same name in two namespaces is two objects": {
@@ -140,7 +145,8 @@ func TestSumPointsReferenceTheirObject(t *testing.T) {
 	set := read(t, 10, []series.Definition{
 		sumOf("s", pods), size("size", replicaSets),
 		{Name: "twice", Derive: &series.Derived{Inputs: []string{"s"}, Value: func(in []float64) float64 { return 2 * in[0] }}},
-		{Name: "both", Derive: &series.Derived{Inputs: []string{"size", "size"}, Value: func(in []float64) float64 { return in[0] + in[1] }}},
+		{Name: "both", Derive: &series.Derived{Inputs: []string{"size", "size"},
+			Value: func(in []float64) float64 { return in[0] + in[1] }}},
 	}, object(1, pods, "a", 1, 1, 0), object(2, pods, "b", 2, 1, 0), gone(3, "a"), gone(4, "b"))
 	s, err := set.Get("s")
 	if err != nil {
@@ -245,7 +251,8 @@ func key(f recording.Record) string {
 // write applies a random write: create, update, mark as done, or delete.
 func (s *store) write(t *rapid.T) {
 	size := rapid.IntRange(0, 3).Draw(t, "size")
-	f := object(0, rapid.SampledFrom([]string{pods, replicaSets}).Draw(t, "resource"), rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "name"), uint64(len(s.writes)+1), size, 0)
+	f := object(0, rapid.SampledFrom([]string{pods, replicaSets}).Draw(t, "resource"),
+		rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "name"), uint64(len(s.writes)+1), size, 0)
 	f = in(f, rapid.SampledFrom([]string{"n", "m"}).Draw(t, "namespace"))
 	delete(s.sizes, key(f))
 	switch rapid.SampledFrom([]string{"write", "write", "done", "delete"}).Draw(t, "kind") {
@@ -314,7 +321,8 @@ func TestSumsAreBoundedByChanges(t *testing.T) {
 	for i := range 5000 {
 		facts = append(facts, object(i, pods, fmt.Sprint("pod-", i%10), uint64(i+1), 1, i))
 	}
-	if got, want := pointsOf(t, read(t, 5000, []series.Definition{sumOf("s", pods)}, facts...), "s"), "0@0 1@0 2@1 3@2 4@3 5@4 6@5 7@6 8@7 9@8 10@9"; got != want {
+	if got, want := pointsOf(t, read(t, 5000, []series.Definition{sumOf("s", pods)}, facts...), "s"),
+		"0@0 1@0 2@1 3@2 4@3 5@4 6@5 7@6 8@7 9@8 10@9"; got != want {
 		t.Errorf("points %s, want %s", got, want)
 	}
 }

@@ -276,7 +276,8 @@ const binTolerance = time.Millisecond
 func trafficGaps(client string, bins []Bin, end time.Duration) []Gap {
 	var out []Gap
 	gap := func(from, to time.Duration, reason string, args ...any) {
-		out = append(out, Gap{Resource: TrafficResource(client), From: min(from, to), To: max(from, to), Reason: fmt.Sprintf(reason, args...)})
+		out = append(out, Gap{Resource: TrafficResource(client), From: min(from, to), To: max(from, to),
+			Reason: fmt.Sprintf(reason, args...)})
 	}
 	if first := bins[0].Span(); first.From > 0 {
 		gap(0, first.From-1, "its first interval begins then")

@@ -144,15 +144,20 @@ func TestMissingRequestDataIsAGap(t *testing.T) {
 		end   int
 		want  string
 	}{
-		"whole":                      {whole, 300, ""},
-		"the end is missing":         {whole, 500, "300.000001ms to 500ms: interval 2 was its last"},
-		"the begin is missing":       {[]recording.Record{later(bin(0, nil, nil))}, 1100, "0s to 999.999999ms: its first interval begins then"},
-		"one is missing":             {[]recording.Record{whole[0], whole[2]}, 300, "100ms to 200ms: intervals 1 to 1 are missing"},
-		"one is there twice":         {[]recording.Record{whole[0], whole[1], whole[1], whole[2]}, 300, "100ms to 200ms: interval 1 is there twice"},
-		"sums do not fit":            {[]recording.Record{whole[0], unsound, whole[2]}, 300, "100ms to 200ms: interval 1 has 5 requests due, and tells of 3"},
-		"a number is below zero":     {[]recording.Record{whole[0], negative, whole[2]}, 300, "100ms to 200ms: interval 1 has 0 requests due, and tells of -1"},
-		"a hole between two":         {[]recording.Record{whole[0], apart, whole[2]}, 300, "100ms to 150ms: interval 1 does not follow on interval 0"},
-		"an interval without length": {[]recording.Record{whole[0], empty}, 100, "100ms to 100ms: interval 1 has 0 requests due, and tells of 0"},
+		"whole":                {whole, 300, ""},
+		"the end is missing":   {whole, 500, "300.000001ms to 500ms: interval 2 was its last"},
+		"the begin is missing": {[]recording.Record{later(bin(0, nil, nil))}, 1100, "0s to 999.999999ms: its first interval begins then"},
+		"one is missing":       {[]recording.Record{whole[0], whole[2]}, 300, "100ms to 200ms: intervals 1 to 1 are missing"},
+		"one is there twice": {[]recording.Record{whole[0], whole[1], whole[1], whole[2]}, 300,
+			"100ms to 200ms: interval 1 is there twice"},
+		"sums do not fit": {[]recording.Record{whole[0], unsound, whole[2]}, 300,
+			"100ms to 200ms: interval 1 has 5 requests due, and tells of 3"},
+		"a number is below zero": {[]recording.Record{whole[0], negative, whole[2]}, 300,
+			"100ms to 200ms: interval 1 has 0 requests due, and tells of -1"},
+		"a hole between two": {[]recording.Record{whole[0], apart, whole[2]}, 300,
+			"100ms to 150ms: interval 1 does not follow on interval 0"},
+		"an interval without length": {[]recording.Record{whole[0], empty}, 100,
+			"100ms to 100ms: interval 1 has 0 requests due, and tells of 0"},
 	} {
 		set := read(t, c.end, []series.Definition{traffic("a", series.Cumulative, series.CountSucceeded())}, c.facts...)
 		var got []string
@@ -173,13 +178,16 @@ func anyBins(rt *rapid.T) []series.Bin {
 		for range rapid.IntRange(0, 4).Draw(rt, "answers") {
 			n := rapid.Int64Range(1, 50).Draw(rt, "n")
 			version := rapid.SampledFrom([]string{"v1", "v2"}).Draw(rt, "version")
-			tr.Answers = append(tr.Answers, recording.PodResponses{Version: version, Pod: version + rapid.SampledFrom([]string{"-0", "-1"}).Draw(rt, "pod"), N: n})
+			tr.Answers = append(tr.Answers,
+				recording.PodResponses{Version: version, Pod: version + rapid.SampledFrom([]string{"-0", "-1"}).Draw(rt, "pod"), N: n})
 			tr.Latency = append(tr.Latency, recording.Bucket{US: recording.BucketOf(rapid.Int64Range(0, 1e7).Draw(rt, "us")), N: n})
 			tr.Due += n
 		}
 		for range rapid.IntRange(0, 2).Draw(rt, "failures") {
 			n := rapid.Int64Range(1, 50).Draw(rt, "n")
-			tr.Failures = append(tr.Failures, recording.Failure{Cause: rapid.SampledFrom([]recording.Cause{recording.NoEndpoint, recording.ClientRace}).Draw(rt, "cause"), N: n})
+			tr.Failures = append(tr.Failures,
+				recording.Failure{Cause: rapid.SampledFrom([]recording.Cause{recording.NoEndpoint, recording.ClientRace}).Draw(rt, "cause"),
+					N: n})
 			tr.Due += n
 		}
 		out = append(out, series.Bin{Traffic: tr})
@@ -276,7 +284,8 @@ func TestQuantilesAreWithinTheirBucket(t *testing.T) {
 func TestSamplesAreInTheOrderOfTheirMeasurement(t *testing.T) {
 	t.Parallel()
 	sample := func(receivedMS, measuredMS int, value float64) recording.Record {
-		return recording.Record{T: at(receivedMS), Sample: &recording.Sample{Series: "delivered_weight", Value: value, AtNS: at(measuredMS)}}
+		return recording.Record{T: at(receivedMS),
+			Sample: &recording.Sample{Series: "delivered_weight", Value: value, AtNS: at(measuredMS)}}
 	}
 	defs := []series.Definition{{Name: "w", Sample: &series.FromSample{Series: "delivered_weight", Resource: recording.DeliveredResource}}}
 	set := read(t, 100, defs, sample(10, 3, 5), sample(11, 2, 5), sample(12, 1, 0), sample(20, 15, 20), sample(21, 14, 5))
@@ -313,7 +322,8 @@ func TestSamplesAreInTheOrderOfTheirMeasurement(t *testing.T) {
 
 func TestSampleSeriesInheritsSourceGaps(t *testing.T) {
 	t.Parallel()
-	gap := recording.Record{T: at(30), Gap: &recording.Gap{Resource: recording.DeliveredResource, FromNS: at(20), ToNS: at(30), Reason: "max_age"}}
+	gap := recording.Record{T: at(30),
+		Gap: &recording.Gap{Resource: recording.DeliveredResource, FromNS: at(20), ToNS: at(30), Reason: "max_age"}}
 	defs := []series.Definition{
 		{Name: "with", Sample: &series.FromSample{Series: "s", Resource: recording.DeliveredResource}},
 		{Name: "without", Sample: &series.FromSample{Series: "s"}},
@@ -328,7 +338,8 @@ func TestSampleSeriesInheritsSourceGaps(t *testing.T) {
 			t.Errorf("%s a resource there are %d gaps, want %d", name, got, want)
 		}
 	}
-	for resource, want := range map[string]string{recording.DeliveredResource: "stream from istiod", "pods": "watch of pods", series.TrafficResource("http"): "count of the requests of client http"} {
+	for resource, want := range map[string]string{recording.DeliveredResource: "stream from istiod",
+		"pods": "watch of pods", series.TrafficResource("http"): "count of the requests of client http"} {
 		if got := (series.Gap{Resource: resource}).Source(); got != want {
 			t.Errorf("the gap of %s is one of the %s, want %s", resource, got, want)
 		}

@@ -94,7 +94,8 @@ func (a AppConfig) env() []corev1.EnvVar {
 		{Name: "CONCURRENCY", Value: strconv.Itoa(a.Concurrency)}, {Name: "WORK", Value: a.Work.String()},
 	}
 	if a.ReadySlots > 0 {
-		out = append(out, corev1.EnvVar{Name: "READY_EVERY", Value: a.ReadyEvery.String()}, corev1.EnvVar{Name: "READY_SLOTS", Value: strconv.Itoa(a.ReadySlots)})
+		out = append(out, corev1.EnvVar{Name: "READY_EVERY", Value: a.ReadyEvery.String()},
+			corev1.EnvVar{Name: "READY_SLOTS", Value: strconv.Itoa(a.ReadySlots)})
 	}
 	if a.LingerTime > 0 {
 		out = append(out, corev1.EnvVar{Name: "LINGER", Value: a.LingerTime.String()})

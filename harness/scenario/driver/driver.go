@@ -91,7 +91,8 @@ func (s *Driver) WaitFor(ctx context.Context, what, resource string, limit time.
 }
 
 // WaitForInNamespace is like WaitFor but watches the given namespace.
-func (s *Driver) WaitForInNamespace(ctx context.Context, namespace, what, resource string, limit time.Duration, match func(v *series.View) bool) error {
+func (s *Driver) WaitForInNamespace(ctx context.Context, namespace, what, resource string, limit time.Duration,
+	match func(v *series.View) bool) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, ErrNotReached)
 	defer cancel()
 	_, err := s.Recorder.Wait(ctx, resource, namespace, func(state recorder.ObjectState) bool {

@@ -55,7 +55,8 @@ func (s *Driver) Install(ctx context.Context, version string) error {
 // crdGenerations returns metadata.generation of every CRD, keyed by CRD name, which is also the
 // resource name.
 func (s *Driver) crdGenerations(ctx context.Context) (map[string]int64, error) {
-	list := metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: "apiextensions.k8s.io/v1", Kind: "CustomResourceDefinitionList"}}
+	list := metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: "apiextensions.k8s.io/v1",
+		Kind: "CustomResourceDefinitionList"}}
 	if err := s.Client.List(ctx, &list); err != nil {
 		return nil, fmt.Errorf("listing the CRDs: %w", err)
 	}

@@ -18,12 +18,13 @@ import (
 // and to.
 func heartbeatSampler(part string, from, to time.Duration) recorder.Sampler {
 	begin := time.Now()
-	return recorder.WithHeartbeat(part, recorder.Sampler{Name: part, Interval: time.Second, Sample: func(context.Context) ([]recording.Sample, error) {
-		if now := time.Since(begin); from <= now && now < to {
-			return nil, errors.New("no answer")
-		}
-		return nil, nil
-	}})
+	return recorder.WithHeartbeat(part,
+		recorder.Sampler{Name: part, Interval: time.Second, Sample: func(context.Context) ([]recording.Sample, error) {
+			if now := time.Since(begin); from <= now && now < to {
+				return nil, errors.New("no answer")
+			}
+			return nil, nil
+		}})
 }
 
 func TestQuietPeriodExcludesStalledTime(t *testing.T) {
@@ -47,7 +48,8 @@ func TestQuietPeriodExcludesStalledTime(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				rec, err := recorder.New(recorder.Config{Writer: w, Base: time.Now(), Samplers: []recorder.Sampler{heartbeatSampler("a", forever, forever)}})
+				rec, err := recorder.New(recorder.Config{Writer: w, Base: time.Now(),
+					Samplers: []recorder.Sampler{heartbeatSampler("a", forever, forever)}})
 				if err != nil {
 					t.Fatal(err)
 				}

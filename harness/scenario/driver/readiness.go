@@ -59,7 +59,8 @@ type ReadinessController struct {
 // NewReadinessController returns a controller that keeps every pod unready until a policy is set
 // for its version.
 func NewReadinessController(c client.Client, clk clock.Clock) *ReadinessController {
-	return &ReadinessController{client: c, clock: clk, policies: map[string]policy{}, poke: make(chan struct{}, 1), marked: map[types.UID]bool{},
+	return &ReadinessController{client: c, clock: clk, policies: map[string]policy{}, poke: make(chan struct{}, 1),
+		marked:  map[types.UID]bool{},
 		running: map[types.UID]time.Time{}, blocked: map[blockedPod]bool{}}
 }
 

@@ -66,7 +66,8 @@ func TestLimitsEndOnlyTheCall(t *testing.T) {
 		{"fail", time.Hour, "refused"},
 	} {
 		_, _, err := pool.Call(message{Action: c.action}, c.limit)
-		if _, ended := errors.AsType[*LimitError](err); err == nil || !strings.Contains(err.Error(), c.want) || ended == (c.action == "fail") {
+		if _, ended := errors.AsType[*LimitError](err); err == nil || !strings.Contains(err.Error(), c.want) ||
+			ended == (c.action == "fail") {
 			t.Errorf("%s: got %#v, want %q", c.action, err, c.want)
 		}
 	}

@@ -18,10 +18,12 @@ func TestEstimateShift(t *testing.T) {
 	}{
 		"the same values differ in nothing": {a: []float64{1, 2, 3, 4}, b: []float64{1, 2, 3, 4}, p: 1, low: -3, high: 3, bounded: true},
 		"three against three never tell":    {a: []float64{1, 2, 3}, b: []float64{11, 12, 13}, median: 10, p: 0.1},
-		"four against four just tell":       {a: []float64{1, 2, 3, 4}, b: []float64{11, 12, 13, 14}, median: 10, p: 2. / 70, low: 7, high: 13, bounded: true},
-		"one value says nothing":            {a: []float64{1}, b: []float64{100}, median: 99, p: 1},
-		"a sample without a value":          {a: nil, b: []float64{1}, p: 1},
-		"a constant against another":        {a: []float64{1, 1, 1, 1}, b: []float64{2, 2, 2, 2}, median: 1, p: 2. / 70, low: 1, high: 1, bounded: true},
+		"four against four just tell": {a: []float64{1, 2, 3, 4}, b: []float64{11, 12, 13, 14}, median: 10,
+			p: 2. / 70, low: 7, high: 13, bounded: true},
+		"one value says nothing":   {a: []float64{1}, b: []float64{100}, median: 99, p: 1},
+		"a sample without a value": {a: nil, b: []float64{1}, p: 1},
+		"a constant against another": {a: []float64{1, 1, 1, 1}, b: []float64{2, 2, 2, 2}, median: 1,
+			p: 2. / 70, low: 1, high: 1, bounded: true},
 		"a value that both have counts against a difference": {
 			a: []float64{1, 2, 3, 4}, b: []float64{4, 5, 6, 7}, median: 3, p: 4. / 70, low: 0, high: 6, bounded: true,
 		},

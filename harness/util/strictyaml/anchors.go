@@ -47,7 +47,8 @@ func (a *anchors) expand(node ast.Node) (ast.Node, error) {
 
 func (a *anchors) add(node ast.Node, size int) error {
 	if a.count += size; a.count > maxExpandedValues {
-		return Node{doc: a.doc, node: node}.Errorf("the document is too long with its aliases written out, expected at most %d values", maxExpandedValues)
+		return Node{doc: a.doc, node: node}.Errorf("the document is too long with its aliases written out, expected at most %d values",
+			maxExpandedValues)
 	}
 	return nil
 }

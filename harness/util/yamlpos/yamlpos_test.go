@@ -78,7 +78,8 @@ func TestFieldsHaveTheirLines(t *testing.T) {
 		"before what is broken":     {"a: 1\n---\na: [\n", "a", 1, 1, true},
 	} {
 		text, _ := yamlpos.Parse([]byte(c.text), 1)
-		if got, want := text.Find(yamlpos.SplitPath(c.path)...), (yamlpos.Position{Line: c.line, Depth: c.depth, Final: c.final}); got != want {
+		if got, want := text.Find(yamlpos.SplitPath(c.path)...),
+			(yamlpos.Position{Line: c.line, Depth: c.depth, Final: c.final}); got != want {
 			t.Errorf("%s: %+v, want %+v", name, got, want)
 		}
 	}
@@ -152,7 +153,8 @@ func TestEveryFieldIsFound(t *testing.T) {
 
 // FuzzFind checks that Find returns a line within the text for any text and path.
 func FuzzFind(f *testing.F) {
-	for _, text := range []string{rollout, "a: &a [*a]\n", "a: &a\n  <<: [*a, *a]\n", "{\"a\": [1, {}]}", "? [a]\n: b\n", "- - - a\n", "a: b: c", "\xff", "a: !!binary x\n", "%YAML 9\n---\n"} {
+	for _, text := range []string{rollout, "a: &a [*a]\n", "a: &a\n  <<: [*a, *a]\n", "{\"a\": [1, {}]}",
+		"? [a]\n: b\n", "- - - a\n", "a: b: c", "\xff", "a: !!binary x\n", "%YAML 9\n---\n"} {
 		f.Add([]byte(text), "spec.strategy.canary.steps[1].pause")
 		f.Add([]byte(text), "a.b.c")
 	}
@@ -161,8 +163,10 @@ func FuzzFind(f *testing.F) {
 		parsed, _ := yamlpos.Parse(text, 1)
 		got := parsed.Find(path...)
 		// YAML has additional line break characters (https://yaml.org/spec/1.1/#b-break).
-		breaks := 1 + bytes.Count(text, []byte("\n")) + bytes.Count(text, []byte("\r")) + bytes.Count(text, []byte("\u0085")) + bytes.Count(text, []byte("\u2028")) + bytes.Count(text, []byte("\u2029"))
-		if got.Depth > len(path) || got.Line < 0 || !bytes.HasPrefix(text, []byte("\xff")) && !bytes.HasPrefix(text, []byte("\xfe")) && got.Line > breaks {
+		breaks := 1 + bytes.Count(text, []byte("\n")) + bytes.Count(text, []byte("\r")) + bytes.Count(text, []byte("\u0085")) +
+			bytes.Count(text, []byte("\u2028")) + bytes.Count(text, []byte("\u2029"))
+		if got.Depth > len(path) || got.Line < 0 ||
+			!bytes.HasPrefix(text, []byte("\xff")) && !bytes.HasPrefix(text, []byte("\xfe")) && got.Line > breaks {
 			t.Errorf("%+v in a text of %d lines for %q", got, breaks, path)
 		}
 	})

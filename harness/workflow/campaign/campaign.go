@@ -314,7 +314,8 @@ func (m *Manifest) validate() error {
 		}
 	}
 	if m.ShardInfo != nil && m.ShardInfo.Shard.Total > len(m.ShardInfo.Cells) {
-		return fmt.Errorf("part.shard is %s, expected at most one shard for each of the %d cells", m.ShardInfo.Shard, len(m.ShardInfo.Cells))
+		return fmt.Errorf("part.shard is %s, expected at most one shard for each of the %d cells", m.ShardInfo.Shard,
+			len(m.ShardInfo.Cells))
 	}
 	return nil
 }

@@ -111,25 +111,30 @@ func TestProgressFindsPendingRuns(t *testing.T) {
 			add(t, results, c, "1", engine.RecordingFile)
 			add(t, results, c, "2", all...)
 		}},
-		"not what passed before somebody ran it again in vain": {done: true, runs: func(t *testing.T, results string, c *campaign.Campaign) {
-			add(t, results, c, "1", all...)
-			add(t, results, c, "2", engine.RecordingFile)
-		}},
-		"what the environment made invalid": {again: "it was invalid: etcd ended", runs: func(t *testing.T, results string, c *campaign.Campaign) {
-			rewrite(t, add(t, results, c, "1", all...), engine.VerdictFile, outcome("invalid"))
-		}},
-		"what has an outcome that nobody knows": {again: `its outcome is "fine"`, runs: func(t *testing.T, results string, c *campaign.Campaign) {
-			rewrite(t, add(t, results, c, "1", all...), engine.VerdictFile, outcome("fine"))
-		}},
+		"not what passed before somebody ran it again in vain": {done: true,
+			runs: func(t *testing.T, results string, c *campaign.Campaign) {
+				add(t, results, c, "1", all...)
+				add(t, results, c, "2", engine.RecordingFile)
+			}},
+		"what the environment made invalid": {again: "it was invalid: etcd ended",
+			runs: func(t *testing.T, results string, c *campaign.Campaign) {
+				rewrite(t, add(t, results, c, "1", all...), engine.VerdictFile, outcome("invalid"))
+			}},
+		"what has an outcome that nobody knows": {again: `its outcome is "fine"`,
+			runs: func(t *testing.T, results string, c *campaign.Campaign) {
+				rewrite(t, add(t, results, c, "1", all...), engine.VerdictFile, outcome("fine"))
+			}},
 		"what has half a verdict": {again: "its verdict cannot be read: ", runs: func(t *testing.T, results string, c *campaign.Campaign) {
 			rewrite(t, add(t, results, c, "1", all...), engine.VerdictFile, half)
 		}},
-		"what has half a recording": {again: "its recording cannot be judged: ", runs: func(t *testing.T, results string, c *campaign.Campaign) {
-			rewrite(t, add(t, results, c, "1", all...), engine.RecordingFile, half)
-		}},
-		"what has no recording": {again: "its recording cannot be judged: no recording in ", runs: func(t *testing.T, results string, c *campaign.Campaign) {
-			add(t, results, c, "1", engine.VerdictFile)
-		}},
+		"what has half a recording": {again: "its recording cannot be judged: ",
+			runs: func(t *testing.T, results string, c *campaign.Campaign) {
+				rewrite(t, add(t, results, c, "1", all...), engine.RecordingFile, half)
+			}},
+		"what has no recording": {again: "its recording cannot be judged: no recording in ",
+			runs: func(t *testing.T, results string, c *campaign.Campaign) {
+				add(t, results, c, "1", engine.VerdictFile)
+			}},
 		"what another campaign did": {runs: func(t *testing.T, results string, c *campaign.Campaign) {
 			rewrite(t, add(t, results, c, "1", all...), engine.PlanFile, func(text []byte) []byte {
 				return bytes.Replace(text, []byte(c.ID), []byte(c.ID+".2"), 1)
@@ -138,9 +143,10 @@ func TestProgressFindsPendingRuns(t *testing.T) {
 		"what was killed before it said what it is": {runs: func(t *testing.T, results string, c *campaign.Campaign) {
 			rewrite(t, add(t, results, c, "1", all...), engine.PlanFile, half)
 		}},
-		"nothing, where models judge otherwise today": {differs: "today's models give another verdict on ", runs: func(t *testing.T, results string, c *campaign.Campaign) {
-			rewrite(t, add(t, results, c, "1", all...), engine.VerdictFile, outcome("fail"))
-		}},
+		"nothing, where models judge otherwise today": {differs: "today's models give another verdict on ",
+			runs: func(t *testing.T, results string, c *campaign.Campaign) {
+				rewrite(t, add(t, results, c, "1", all...), engine.VerdictFile, outcome("fail"))
+			}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -168,7 +174,8 @@ func TestProgressFindsPendingRuns(t *testing.T) {
 				}
 				return
 			}
-			if len(done) != 0 || len(left) != 1 || left[0].Repetition != 1 || !strings.HasPrefix(left[0].Again, c.again) || (c.again == "") != (left[0].Again == "") {
+			if len(done) != 0 || len(left) != 1 || left[0].Repetition != 1 || !strings.HasPrefix(left[0].Again, c.again) ||
+				(c.again == "") != (left[0].Again == "") {
 				t.Errorf("done %v, left %v", done, left)
 			}
 		})
@@ -261,7 +268,8 @@ func TestACampaignIsFound(t *testing.T) {
 		}
 	}
 	const want = `no campaign "rollback-version" in `
-	if _, err := campaign.Resume(results, "rollback-version"); err == nil || !strings.HasPrefix(err.Error(), want) || !strings.Contains(err.Error(), `did you mean "rollback-versions"?`) {
+	if _, err := campaign.Resume(results, "rollback-version"); err == nil || !strings.HasPrefix(err.Error(), want) ||
+		!strings.Contains(err.Error(), `did you mean "rollback-versions"?`) {
 		t.Errorf("error %v", err)
 	}
 }
@@ -279,7 +287,8 @@ func TestAManifestOfAnotherFormatIsRefused(t *testing.T) {
 	if err := os.WriteFile(file, bytes.Replace(text, []byte("campaign/v1"), []byte("campaign/v9"), 1), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := campaign.Resume(results, campaign.Latest); err == nil || !strings.Contains(err.Error(), `has the format "reckon/campaign/v9", expected reckon/campaign/v1`) {
+	if _, err := campaign.Resume(results, campaign.Latest); err == nil ||
+		!strings.Contains(err.Error(), `has the format "reckon/campaign/v9", expected reckon/campaign/v1`) {
 		t.Errorf("error %v", err)
 	}
 }

@@ -212,7 +212,8 @@ func binariesDiffer(then, now recording.Component) []string {
 	}
 	for _, name := range slices.Sorted(maps.Keys(then.Digests)) {
 		if is, ok := now.Digests[name]; ok && is != then.Digests[name] {
-			out = append(out, fmt.Sprintf("%s %s is another binary: %s was %s and is %s", then.Name, then.Version, name, short(then.Digests[name]), short(is)))
+			out = append(out, fmt.Sprintf("%s %s is another binary: %s was %s and is %s", then.Name, then.Version,
+				name, short(then.Digests[name]), short(is)))
 		}
 	}
 	return out

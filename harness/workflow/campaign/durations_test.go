@@ -11,7 +11,8 @@ import (
 )
 
 func cellOf(scenario, params string, expected float64) plan.Cell {
-	return plan.Cell{Name: scenario + params, Scenario: scenario, Params: json.RawMessage(params), Provider: "embedded", ExpectedSec: expected}
+	return plan.Cell{Name: scenario + params, Scenario: scenario, Params: json.RawMessage(params),
+		Provider: "embedded", ExpectedSec: expected}
 }
 
 func TestEstimateUsesMostSimilarRuns(t *testing.T) {
@@ -36,15 +37,20 @@ func TestEstimateUsesMostSimilarRuns(t *testing.T) {
 			add(d, big, 120)
 			add(d, small, 20, 20)
 		}, big, sec(120, 120, 120)},
-		"the cell's own, however its parameters are written": {func(d *campaign.DurationHistory) { add(d, cellOf("scaling", "{\n \"n\": 2\n}", 100), 130) }, big, sec(130, 130, 130)},
+		"the cell's own, however its parameters are written": {func(d *campaign.DurationHistory) {
+			add(d, cellOf("scaling", "{\n \"n\": 2\n}", 100), 130)
+		}, big, sec(130, 130, 130)},
 		"those of its scenario, in proportion": {func(d *campaign.DurationHistory) {
 			add(d, small, 20)
 			add(d, other, 10)
 		}, big, sec(200, 200, 200)},
-		"those of others, in proportion":      {func(d *campaign.DurationHistory) { add(d, other, 15) }, big, sec(150, 150, 150)},
-		"the median, between the quartiles":   {func(d *campaign.DurationHistory) { add(d, small, 50, 10, 20, 1000, 40) }, small, sec(20, 40, 50)},
-		"between two that were measured":      {func(d *campaign.DurationHistory) { add(d, small, 10, 20) }, small, sec(12.5, 15, 17.5)},
-		"nothing of a plan that says nothing": {func(d *campaign.DurationHistory) { add(d, cellOf("scaling", `{"n":3}`, 0), 999) }, big, sec(100, 100, 100)},
+		"those of others, in proportion": {func(d *campaign.DurationHistory) { add(d, other, 15) }, big, sec(150, 150, 150)},
+		"the median, between the quartiles": {func(d *campaign.DurationHistory) { add(d, small, 50, 10, 20, 1000, 40) },
+			small, sec(20, 40, 50)},
+		"between two that were measured": {func(d *campaign.DurationHistory) { add(d, small, 10, 20) }, small, sec(12.5, 15, 17.5)},
+		"nothing of a plan that says nothing": {func(d *campaign.DurationHistory) {
+			add(d, cellOf("scaling", `{"n":3}`, 0), 999)
+		}, big, sec(100, 100, 100)},
 	} {
 		var d campaign.DurationHistory
 		c.measured(&d)
@@ -83,7 +89,8 @@ func TestLoadDurationsRequiresVerdict(t *testing.T) {
 	t.Parallel()
 	results := t.TempDir()
 	c := begin(t, results)
-	planned := campaign.DurationEstimate{Low: c.Cells()[0].ExpectedDuration(), Median: c.Cells()[0].ExpectedDuration(), High: c.Cells()[0].ExpectedDuration()}
+	planned := campaign.DurationEstimate{Low: c.Cells()[0].ExpectedDuration(), Median: c.Cells()[0].ExpectedDuration(),
+		High: c.Cells()[0].ExpectedDuration()}
 	add(t, results, c, "1", engine.RecordingFile)
 	if got := campaign.LoadDurations(results).Estimate(c.Cells()[0]); got != planned {
 		t.Errorf("a run without a verdict counts: %v", got)

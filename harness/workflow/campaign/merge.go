@@ -185,11 +185,14 @@ func (p MergeInput) allCells() []string {
 // Merge combines compatible shards into one campaign below results. It judges their runs again and
 // copies them. Each entry of lost names a run whose recording is missing or damaged. After an error
 // or cancellation, the new campaign is removed.
-func Merge(ctx context.Context, results string, inputs []MergeInput, began time.Time, reckon string) (c *Campaign, done []CompletedRun, lost []string, err error) {
+func Merge(ctx context.Context, results string, inputs []MergeInput, began time.Time,
+	reckon string) (c *Campaign, done []CompletedRun, lost []string, err error) {
 	first := inputs[0]
 	m, err := interrupt.Call(ctx, func() (*Manifest, error) {
 		m := &Manifest{StartTime: began, ReckonVersion: reckon, Drill: first.Drill, Overrides: first.Overrides, Plan: first.Plan}
-		return m, m.choose(slices.DeleteFunc(slices.Clone(first.Plan.Cells), func(c plan.Cell) bool { return !slices.Contains(first.allCells(), c.Name) }))
+		return m, m.choose(slices.DeleteFunc(slices.Clone(first.Plan.Cells), func(c plan.Cell) bool {
+			return !slices.Contains(first.allCells(), c.Name)
+		}))
 	})
 	if err != nil {
 		return nil, nil, nil, err
@@ -224,7 +227,8 @@ func (c *Campaign) adopt(ctx context.Context, results string, inputs []MergeInpu
 				broken[i] = fmt.Sprintf("%s cannot be judged: %v", sources[i], err)
 				return ctx.Err()
 			}
-			dir, err := engine.CopyRun(ctx, sources[i], results, engine.RunPlan{Campaign: c.ID, Repetition: l.Repetition, Cell: l.Cell}, c.StartTime)
+			dir, err := engine.CopyRun(ctx, sources[i], results, engine.RunPlan{Campaign: c.ID, Repetition: l.Repetition, Cell: l.Cell},
+				c.StartTime)
 			if err != nil {
 				return err
 			}

@@ -33,7 +33,8 @@ func shard(t *testing.T, dir string, number, of int, o plan.Overrides) (results 
 	for _, c := range p.Cells[:shardedCells] {
 		part.Cells = append(part.Cells, c.Name)
 	}
-	c, err := campaign.Begin(results, campaign.Manifest{StartTime: began, ReckonVersion: "test", Drill: drill, Plan: p, ShardInfo: part}, parts[number-1])
+	c, err := campaign.Begin(results, campaign.Manifest{StartTime: began, ReckonVersion: "test", Drill: drill, Plan: p, ShardInfo: part},
+		parts[number-1])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,19 +64,22 @@ func TestShardsBecomeOneCampaign(t *testing.T) {
 		"all":              {shards: []int{1, 2, 3}, done: shardedCells},
 		"in any order":     {shards: []int{3, 1, 2}, done: shardedCells},
 		"one is not there": {shards: []int{1, 3}, done: -1, lacks: "shard 2/3"},
-		"a cut recording": {shards: []int{1, 2, 3}, done: shardedCells - 1, lost: "cannot be judged", change: func(t *testing.T, second string) {
-			rewrite(t, firstRun(t, second), engine.RecordingFile, func(text []byte) []byte { return text[:len(text)/2] })
-		}},
-		"a missing recording": {shards: []int{1, 2, 3}, done: shardedCells - 1, lost: "no recording in", change: func(t *testing.T, second string) {
-			if err := os.Remove(firstRun(t, second).File(engine.RecordingFile)); err != nil {
-				t.Fatal(err)
-			}
-		}},
-		"an oversized recording": {shards: []int{1, 2, 3}, done: shardedCells - 1, lost: "limit of 1 GiB", change: func(t *testing.T, second string) {
-			if err := os.Truncate(firstRun(t, second).File(engine.RecordingFile), int64(engine.MaxFileSize)+1); err != nil {
-				t.Fatal(err)
-			}
-		}},
+		"a cut recording": {shards: []int{1, 2, 3}, done: shardedCells - 1, lost: "cannot be judged",
+			change: func(t *testing.T, second string) {
+				rewrite(t, firstRun(t, second), engine.RecordingFile, func(text []byte) []byte { return text[:len(text)/2] })
+			}},
+		"a missing recording": {shards: []int{1, 2, 3}, done: shardedCells - 1, lost: "no recording in",
+			change: func(t *testing.T, second string) {
+				if err := os.Remove(firstRun(t, second).File(engine.RecordingFile)); err != nil {
+					t.Fatal(err)
+				}
+			}},
+		"an oversized recording": {shards: []int{1, 2, 3}, done: shardedCells - 1, lost: "limit of 1 GiB",
+			change: func(t *testing.T, second string) {
+				if err := os.Truncate(firstRun(t, second).File(engine.RecordingFile), int64(engine.MaxFileSize)+1); err != nil {
+					t.Fatal(err)
+				}
+			}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -105,7 +109,8 @@ func TestShardsBecomeOneCampaign(t *testing.T) {
 			if c.done < 0 {
 				c.done = have
 			}
-			if len(done) != c.done || merged.RunCount() != shardedCells || !strings.Contains(strings.Join(lost, "\n"), c.lost) || (c.lost == "") != (lost == nil) {
+			if len(done) != c.done || merged.RunCount() != shardedCells || !strings.Contains(strings.Join(lost, "\n"), c.lost) ||
+				(c.lost == "") != (lost == nil) {
 				t.Fatalf("%d of %d runs, lost %q", len(done), merged.RunCount(), lost)
 			}
 			again, left, err := merged.Progress(whole)
@@ -138,7 +143,8 @@ func TestIncompatibleShardsAreReported(t *testing.T) {
 				t.Fatal(err)
 			}
 			_, err = campaign.FindMissing(inputs)
-			if _, ok := errors.AsType[*campaign.MergeError](err); !ok || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "shard 1/2 (") {
+			if _, ok := errors.AsType[*campaign.MergeError](err); !ok || !strings.Contains(err.Error(), c.want) ||
+				!strings.Contains(err.Error(), "shard 1/2 (") {
 				t.Errorf("%v, want one with %q", err, c.want)
 			}
 		})
@@ -201,7 +207,8 @@ func TestMergeDoesNotFollowLinksInLogs(t *testing.T) {
 		return fmt.Sprint(names)
 	}
 	secret := filepath.Join(outside, "secret")
-	if err := errors.Join(os.WriteFile(secret, nil, 0o644), os.WriteFile(filepath.Join(logs, "a.log"), nil, 0o644), os.Symlink(secret, filepath.Join(logs, "b.log"))); err != nil {
+	if err := errors.Join(os.WriteFile(secret, nil, 0o644), os.WriteFile(filepath.Join(logs, "a.log"), nil, 0o644),
+		os.Symlink(secret, filepath.Join(logs, "b.log"))); err != nil {
 		t.Fatal(err)
 	}
 	if got := copied(); got != "[a.log]" {

@@ -27,9 +27,12 @@ func writeRollouts(b *testing.B, n int) string {
 	random := rand.New(rand.NewPCG(1, 2))
 	pick := func(of ...int) int { return of[random.IntN(len(of))] }
 	steps := []string{
-		"[{setWeight: 5}, {pause: {duration: 10s}}, {setWeight: 100}]", "[{setWeight: 100}]", "[{setWeight: 100}, {pause: {duration: 10m}}]",
-		"[{setWeight: 10}, {setWeight: 50}, {setWeight: 100}]", "[]", "[{setWeight: 20}, {pause: {}}, {setWeight: 40}, {pause: {duration: 10m}}, {setWeight: 80}, {pause: {duration: 10m}}]",
-		"[{setWeight: 5}, {pause: {duration: 10s}}, {setWeight: 100}, {pause: {duration: 10m}}]", "[{setWeight: 1}, {setWeight: 5}, {setWeight: 100}]",
+		"[{setWeight: 5}, {pause: {duration: 10s}}, {setWeight: 100}]", "[{setWeight: 100}]",
+		"[{setWeight: 100}, {pause: {duration: 10m}}]",
+		"[{setWeight: 10}, {setWeight: 50}, {setWeight: 100}]", "[]",
+		"[{setWeight: 20}, {pause: {}}, {setWeight: 40}, {pause: {duration: 10m}}, {setWeight: 80}, {pause: {duration: 10m}}]",
+		"[{setWeight: 5}, {pause: {duration: 10s}}, {setWeight: 100}, {pause: {duration: 10m}}]",
+		"[{setWeight: 1}, {setWeight: 5}, {setWeight: 100}]",
 		"[{setWeight: 5}, {setWeight: 20}, {setWeight: 50}, {setWeight: 80}, {setWeight: 100}]",
 	}
 	for i := range n {
@@ -38,7 +41,8 @@ func writeRollouts(b *testing.B, n int) string {
 			spec = ""
 		}
 		name := fmt.Sprintf("service-%d", i)
-		canary := fmt.Sprintf("minPodsPerReplicaSet: %d\nsteps: %s", pick(1, 1, 1, 2, 2), steps[pick(0, 0, 0, 0, 0, 0, 0, 0, 1, 2, 2, 3, 4, 5, 5, 6, 7, 8)])
+		canary := fmt.Sprintf("minPodsPerReplicaSet: %d\nsteps: %s", pick(1, 1, 1, 2, 2),
+			steps[pick(0, 0, 0, 0, 0, 0, 0, 0, 1, 2, 2, 3, 4, 5, 5, 6, 7, 8)])
 		text := manifest(name, pick(1, 1, 1, 2, 2, 2, 3, 3, 4, 5, 6, 8, 10, 12, 20), spec, canary)
 		if i%2 == 0 {
 			text += fmt.Sprintf("apiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {name: %s, namespace: shop}\nspec: {minReplicas: %d, maxReplicas: %d, scaleTargetRef: {kind: Rollout, name: %s}}\n",

@@ -68,23 +68,31 @@ func TestKnownHazardsAreFound(t *testing.T) {
 		spec, canary string
 		want         map[string]string // rule, violation and fix, by release
 	}{
-		"a last weight of 100":  {20, window, "minPodsPerReplicaSet: 1\nsteps: [{setWeight: 5}, {pause: {duration: 10s}}, {setWeight: 100}]", all("rollback overload 20, limit 1.5: steps: delete setWeight 100")},
-		"100 alone":             {6, window, "steps: [{setWeight: 100}, {pause: {duration: 10m}}]", all("rollback overload 6, limit 1.5: steps: delete setWeight 100")},
-		"rungs that are high":   {20, window, "steps: [{setWeight: 10}, {setWeight: 50}, {setWeight: 100}]", all("rollback overload 20, limit 1.5: steps: make the first setWeight 5 and delete setWeight 50 and 100")},
-		"too many for 1 %":      {360, window, "steps: [{setWeight: 5}, {pause: {duration: 10s}}, {setWeight: 100}]", all("rollback overload 360, limit 1.5: rollbackWindow: delete it: a rollback then goes the way of any update")},
-		"more than a drill has": {5000, window, "steps: [{setWeight: 100}]", map[string]string{"v1.8.2": "rollback overload 500, limit 1.5: steps: delete setWeight 100"}},
-		"minPods above replicas": {1, window, "minPodsPerReplicaSet: 2\nsteps: [{setWeight: 5}, {pause: {duration: 10s}}]", map[string]string{
-			"v1.8.2":  "size the new version is never promoted (final-promoted is 0): minPodsPerReplicaSet: make it 1, no more than replicas",
-			"v1.9.2":  "size there are not as many pods as replicas, and so the Rollout is never Healthy (canary-sizes is 2): minPodsPerReplicaSet: make it 1, no more than replicas",
-			"v1.10.1": "",
-		}},
-		"a delay with dynamicStableScale": {10, "", "dynamicStableScale: true\nabortScaleDownDelaySeconds: 30\n" + canarySteps, map[string]string{
-			"v1.8.3": "superseded overload 8, limit 1.5: dynamicStableScale: delete it",
-			"v1.9.2": "abort the aborted version keeps a part of the traffic (weights is 50): abortScaleDownDelaySeconds: delete it",
-		}},
-		"a threshold of pods": {20, "", "replicaProgressThreshold: {type: Pods, value: 2}\nsteps: [{setWeight: 10}, {pause: {}}]", map[string]string{
-			"v1.8.3": "", "v1.9.2": "update overload 10, limit 1.5: replicaProgressThreshold: delete it",
-		}},
+		"a last weight of 100": {20, window, "minPodsPerReplicaSet: 1\nsteps: [{setWeight: 5}, {pause: {duration: 10s}}, {setWeight: 100}]",
+			all("rollback overload 20, limit 1.5: steps: delete setWeight 100")},
+		"100 alone": {6, window, "steps: [{setWeight: 100}, {pause: {duration: 10m}}]",
+			all("rollback overload 6, limit 1.5: steps: delete setWeight 100")},
+		"rungs that are high": {20, window, "steps: [{setWeight: 10}, {setWeight: 50}, {setWeight: 100}]",
+			all("rollback overload 20, limit 1.5: steps: make the first setWeight 5 and delete setWeight 50 and 100")},
+		"too many for 1 %": {360, window, "steps: [{setWeight: 5}, {pause: {duration: 10s}}, {setWeight: 100}]",
+			all("rollback overload 360, limit 1.5: rollbackWindow: delete it: a rollback then goes the way of any update")},
+		"more than a drill has": {5000, window, "steps: [{setWeight: 100}]",
+			map[string]string{"v1.8.2": "rollback overload 500, limit 1.5: steps: delete setWeight 100"}},
+		"minPods above replicas": {1, window, "minPodsPerReplicaSet: 2\nsteps: [{setWeight: 5}, {pause: {duration: 10s}}]",
+			map[string]string{
+				"v1.8.2":  "size the new version is never promoted (final-promoted is 0): minPodsPerReplicaSet: make it 1, no more than replicas",
+				"v1.9.2":  "size there are not as many pods as replicas, and so the Rollout is never Healthy (canary-sizes is 2): minPodsPerReplicaSet: make it 1, no more than replicas",
+				"v1.10.1": "",
+			}},
+		"a delay with dynamicStableScale": {10, "", "dynamicStableScale: true\nabortScaleDownDelaySeconds: 30\n" + canarySteps,
+			map[string]string{
+				"v1.8.3": "superseded overload 8, limit 1.5: dynamicStableScale: delete it",
+				"v1.9.2": "abort the aborted version keeps a part of the traffic (weights is 50): abortScaleDownDelaySeconds: delete it",
+			}},
+		"a threshold of pods": {20, "", "replicaProgressThreshold: {type: Pods, value: 2}\nsteps: [{setWeight: 10}, {pause: {}}]",
+			map[string]string{
+				"v1.8.3": "", "v1.9.2": "update overload 10, limit 1.5: replicaProgressThreshold: delete it",
+			}},
 		"no weight": {360, window, "steps: []", all("")},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -113,7 +121,8 @@ func TestUnsupportedRolloutIsReportedUnchecked(t *testing.T) {
 		"[{pause: {duration: soon}}, {setWeight: 100}]": "soon",
 	} {
 		r := checked(t, "v1.8.2", manifest("web", 20, window, "steps: "+steps))
-		if len(r.Findings) != 1 || r.Findings[0].Rule != findings.Unchecked || !strings.Contains(r.Findings[0].Violations[0].BadOutcome, want) {
+		if len(r.Findings) != 1 || r.Findings[0].Rule != findings.Unchecked ||
+			!strings.Contains(r.Findings[0].Violations[0].BadOutcome, want) {
 			t.Errorf("%s: %+v, want it unchecked for %q", steps, r.Findings, want)
 		}
 	}
@@ -172,7 +181,8 @@ func TestExampleChart(t *testing.T) {
 		}
 		line := strings.Split(string(text), "\n")[f.FixLocation.Line-1]
 		field := f.Edit.Field[strings.LastIndexByte(f.Edit.Field, '.')+1:]
-		if !strings.Contains(line, map[string]string{"steps": "setWeight: 100"}[field]) || field != "steps" && !strings.Contains(line, field) {
+		if !strings.Contains(line, map[string]string{"steps": "setWeight: 100"}[field]) ||
+			field != "steps" && !strings.Contains(line, field) {
 			t.Errorf("%s of %s is said to be decided by %s: %s", f.Edit.At, f.Rollout, f.FixLocation, line)
 		}
 	}

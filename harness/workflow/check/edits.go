@@ -27,7 +27,8 @@ func candidateFixes(of *normalizedSpec, lower int) []candidateFix {
 		out = append(featureFixes(of, *c, lower), weightFixes(of, c.Steps)...)
 	}
 	if w := of.spec.RollbackWindow; w != nil {
-		out = append(out, of.with("spec.rollbackWindow", fmt.Sprintf("%d revisions", w.Revisions), "delete it: a rollback then goes the way of any update",
+		out = append(out, of.with("spec.rollbackWindow", fmt.Sprintf("%d revisions", w.Revisions),
+			"delete it: a rollback then goes the way of any update",
 			func(spec *v1alpha1.RolloutSpec) { spec.RollbackWindow = nil }))
 	}
 	return out
@@ -55,7 +56,8 @@ func featureFixes(of *normalizedSpec, c v1alpha1.CanaryStrategy, lower int) []ca
 		out = append(out, of.with(strategy+field, now, do, func(spec *v1alpha1.RolloutSpec) { change(spec.Strategy.Canary) }))
 	}
 	if t := c.ReplicaProgressThreshold; t != nil {
-		add("replicaProgressThreshold", fmt.Sprintf("%d %s", t.Value, t.Type), "delete it", func(c *v1alpha1.CanaryStrategy) { c.ReplicaProgressThreshold = nil })
+		add("replicaProgressThreshold", fmt.Sprintf("%d %s", t.Value, t.Type), "delete it",
+			func(c *v1alpha1.CanaryStrategy) { c.ReplicaProgressThreshold = nil })
 	}
 	if d := c.AbortScaleDownDelaySeconds; d != nil {
 		add("abortScaleDownDelaySeconds", *d, "delete it", func(c *v1alpha1.CanaryStrategy) { c.AbortScaleDownDelaySeconds = nil })

@@ -49,7 +49,9 @@ func once[T any](m *sync.Map, key string, do func() T) T {
 }
 
 func (a *evaluator) evaluate(s *Rule, of *normalizedSpec, replicas int) evaluation {
-	return once(&a.results, fmt.Sprintf("%s %d %s", s.ID, replicas, of.key), func() evaluation { return a.queryFor(s, of).evaluate(a.version, replicas) })
+	return once(&a.results, fmt.Sprintf("%s %d %s", s.ID, replicas, of.key), func() evaluation {
+		return a.queryFor(s, of).evaluate(a.version, replicas)
+	})
 }
 
 // errNotApplicable means that the Rollout does not use the feature that the rule tests.
@@ -162,7 +164,9 @@ var kubernetesVersion = toolchain.ByName(scenario.Kubernetes).Default
 
 // input returns the scenario input for a version of Argo Rollouts.
 func input(params any, version string) scenario.Input {
-	return scenario.Input{Params: params, Versions: map[string]string{scenario.ArgoRollouts: version, scenario.Kubernetes: kubernetesVersion}, Capabilities: cluster.CapabilitiesOf(cluster.Embedded)}
+	return scenario.Input{Params: params,
+		Versions:     map[string]string{scenario.ArgoRollouts: version, scenario.Kubernetes: kubernetesVersion},
+		Capabilities: cluster.CapabilitiesOf(cluster.Embedded)}
 }
 
 // violations returns the guards and final values that a prediction violates.

@@ -58,12 +58,14 @@ func specs(t *rapid.T) *normalizedSpec {
 		return v1alpha1.CanaryStep{SetWeight: new(rapid.SampledFrom([]int32{0, 1, 5, 20, 50, 80, 100}).Draw(t, "weight"))}
 	})
 	c := &v1alpha1.CanaryStrategy{
-		CanaryService: "canary", StableService: "stable", Steps: rapid.SliceOfN(step, 0, 6).Draw(t, "steps"), DynamicStableScale: rapid.Bool().Draw(t, "dynamic"),
-		TrafficRouting: &v1alpha1.RolloutTrafficRouting{Istio: &v1alpha1.IstioTrafficRouting{VirtualService: &v1alpha1.IstioVirtualService{Name: "any"}}},
+		CanaryService: "canary", StableService: "stable", Steps: rapid.SliceOfN(step, 0, 6).Draw(t, "steps"),
+		DynamicStableScale: rapid.Bool().Draw(t, "dynamic"),
+		TrafficRouting:     &v1alpha1.RolloutTrafficRouting{Istio: &v1alpha1.IstioTrafficRouting{VirtualService: &v1alpha1.IstioVirtualService{Name: "any"}}},
 	}
 	if rapid.Bool().Draw(t, "subsets") {
 		c.CanaryService, c.StableService = "", ""
-		c.TrafficRouting.Istio.DestinationRule = &v1alpha1.IstioDestinationRule{Name: "any", CanarySubsetName: "canary", StableSubsetName: "stable"}
+		c.TrafficRouting.Istio.DestinationRule = &v1alpha1.IstioDestinationRule{Name: "any", CanarySubsetName: "canary",
+			StableSubsetName: "stable"}
 	}
 	if n := rapid.Int32Range(0, 3).Draw(t, "minPods"); n > 0 {
 		c.MinPodsPerReplicaSet = new(n)
@@ -88,7 +90,8 @@ func TestFastPathMatchesCheckAndPredict(t *testing.T) {
 			if err != nil {
 				continue
 			}
-			in := scenario.Input{Params: params, Versions: map[string]string{scenario.ArgoRollouts: version}, Capabilities: cluster.CapabilitiesOf(cluster.Embedded)}
+			in := scenario.Input{Params: params, Versions: map[string]string{scenario.ArgoRollouts: version},
+				Capabilities: cluster.CapabilitiesOf(cluster.Embedded)}
 			quick, quickErr := scenario.Evaluate(q.scenario, in)
 			slowErr := scenario.CheckBounds(params)
 			if slowErr == nil {
@@ -111,12 +114,15 @@ func TestFastPathMatchesCheckAndPredict(t *testing.T) {
 				return out
 			}
 			for _, g := range slow.Guards {
-				if at := slices.IndexFunc(quick.Guards, func(o judge.Guard) bool { return o.ID == g.ID }); slices.Contains(defaultGuards, g.ID) && !reflect.DeepEqual(quick.Guards[at].Expected, g.Expected) {
+				if at := slices.IndexFunc(quick.Guards, func(o judge.Guard) bool { return o.ID == g.ID }); slices.Contains(defaultGuards,
+					g.ID) && !reflect.DeepEqual(quick.Guards[at].Expected, g.Expected) {
 					t.Fatalf("%s: guard %s differs", q.ID, g.ID)
 				}
 			}
 			for _, end := range q.FinalValues {
-				if i := slices.IndexFunc(claims(slow), func(c string) bool { return len(c) > len(end.Claim) && c[:len(end.Claim)+1] == end.Claim+" " }); i >= 0 && !slices.Contains(claims(quick), claims(slow)[i]) {
+				if i := slices.IndexFunc(claims(slow), func(c string) bool {
+					return len(c) > len(end.Claim) && c[:len(end.Claim)+1] == end.Claim+" "
+				}); i >= 0 && !slices.Contains(claims(quick), claims(slow)[i]) {
 					t.Fatalf("%s: %s is not in %q", q.ID, claims(slow)[i], claims(quick))
 				}
 			}
@@ -165,7 +171,8 @@ func TestReproduceCommandsPredictSameViolations(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got, err := scene.Predict(scenario.Input{Params: params, Versions: plan.ModelVersions(p.Cells[0].Versions), Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
+			got, err := scene.Predict(scenario.Input{Params: params, Versions: plan.ModelVersions(p.Cells[0].Versions),
+				Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
 			if harms := s.rule.violations(got, 12); err != nil || !reflect.DeepEqual(harms, s.violations[12]) {
 				t.Errorf("%q predicts %v, error %v; want %v", args, harms, err, s.violations[12])
 			}

@@ -58,7 +58,8 @@ func TestFileFormatsGiveSameFindings(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if got := findingTexts(checkedAt(t, "v1.8.2", render.Options{Dir: dir}, ".")); strings.Join(got, "\n") != strings.Join(want, "\n") {
+			if got := findingTexts(checkedAt(t, "v1.8.2", render.Options{Dir: dir}, ".")); strings.Join(got,
+				"\n") != strings.Join(want, "\n") {
 				t.Errorf("got %q, want %q", got, want)
 			}
 		})
@@ -86,7 +87,8 @@ func TestUncheckableInputIsAFinding(t *testing.T) {
 		"apiVersion: argoproj.io/v1alpha1\nkind: Rollout\nmetadata: {name: patch}\nspec: {replicas: 300}\n": "render it first",
 	} {
 		r := checked(t, "v1.8.2", good+text)
-		if len(r.Findings) != 1 || r.Findings[0].Rule != findings.Unchecked || !strings.Contains(r.Findings[0].Violations[0].BadOutcome, want) {
+		if len(r.Findings) != 1 || r.Findings[0].Rule != findings.Unchecked ||
+			!strings.Contains(r.Findings[0].Violations[0].BadOutcome, want) {
 			t.Errorf("%s\n%+v, want %s", text, r.Findings, want)
 		}
 	}

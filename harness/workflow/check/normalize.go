@@ -47,13 +47,15 @@ func newNormalizedSpec(spec v1alpha1.RolloutSpec) *normalizedSpec {
 	if err != nil {
 		panic(err) // the value was decoded from JSON
 	}
-	return &normalizedSpec{spec: spec, key: string(key), read: sync.OnceValues(func() (*rolloutspec.ParsedRollout, error) { return parseSpec(spec) })}
+	return &normalizedSpec{spec: spec, key: string(key),
+		read: sync.OnceValues(func() (*rolloutspec.ParsedRollout, error) { return parseSpec(spec) })}
 }
 
 // parseSpec converts a normalized spec to the form that scenarios read.
 func parseSpec(spec v1alpha1.RolloutSpec) (*rolloutspec.ParsedRollout, error) {
 	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&v1alpha1.Rollout{
-		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.SchemeGroupVersion.String(), Kind: "Rollout"}, ObjectMeta: metav1.ObjectMeta{Name: anyName}, Spec: spec,
+		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.SchemeGroupVersion.String(), Kind: "Rollout"},
+		ObjectMeta: metav1.ObjectMeta{Name: anyName}, Spec: spec,
 	})
 	if err != nil {
 		return nil, err
@@ -68,8 +70,9 @@ const anyName = "any"
 func normalize(spec v1alpha1.RolloutSpec) v1alpha1.RolloutSpec {
 	labels := map[string]string{"app": anyName}
 	out := v1alpha1.RolloutSpec{
-		Selector:                &metav1.LabelSelector{MatchLabels: labels},
-		Template:                corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: anyName}}}},
+		Selector: &metav1.LabelSelector{MatchLabels: labels},
+		Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels},
+			Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: anyName}}}},
 		RollbackWindow:          spec.RollbackWindow,
 		ProgressDeadlineSeconds: spec.ProgressDeadlineSeconds,
 		ProgressDeadlineAbort:   spec.ProgressDeadlineAbort,
@@ -80,7 +83,8 @@ func normalize(spec v1alpha1.RolloutSpec) v1alpha1.RolloutSpec {
 	if b := spec.Strategy.BlueGreen; b != nil {
 		out.Strategy.BlueGreen = &v1alpha1.BlueGreenStrategy{
 			ActiveService: replaceName(b.ActiveService, "active"), PreviewService: replaceName(b.PreviewService, "preview"),
-			PreviewReplicaCount: b.PreviewReplicaCount, AutoPromotionEnabled: b.AutoPromotionEnabled, AutoPromotionSeconds: b.AutoPromotionSeconds,
+			PreviewReplicaCount: b.PreviewReplicaCount, AutoPromotionEnabled: b.AutoPromotionEnabled,
+			AutoPromotionSeconds:  b.AutoPromotionSeconds,
 			ScaleDownDelaySeconds: b.ScaleDownDelaySeconds, AbortScaleDownDelaySeconds: b.AbortScaleDownDelaySeconds,
 		}
 	}
@@ -121,7 +125,8 @@ func normalizeRouting(t v1alpha1.RolloutTrafficRouting, routers int) *v1alpha1.R
 	t.ManagedRoutes = nil
 	if t.Istio == nil {
 		if known := !reflect.DeepEqual(t, v1alpha1.RolloutTrafficRouting{MaxTrafficWeight: t.MaxTrafficWeight}); known && routers == 1 {
-			return &v1alpha1.RolloutTrafficRouting{MaxTrafficWeight: t.MaxTrafficWeight, Nginx: &v1alpha1.NginxTrafficRouting{StableIngress: anyName}}
+			return &v1alpha1.RolloutTrafficRouting{MaxTrafficWeight: t.MaxTrafficWeight,
+				Nginx: &v1alpha1.NginxTrafficRouting{StableIngress: anyName}}
 		}
 		return &t // the model reports the error
 	}

@@ -20,7 +20,8 @@ const maxScaleReplicas = 500
 
 // sizeReplacer expands the placeholders that depend on the replica count.
 func sizeReplacer(replicas int) *strings.Replacer {
-	return strings.NewReplacer(replicasPlaceholder, fmt.Sprint(replicas), scaledUpPlaceholder, fmt.Sprint(min(replicas*3/2, maxScaleReplicas)))
+	return strings.NewReplacer(replicasPlaceholder, fmt.Sprint(replicas), scaledUpPlaceholder,
+		fmt.Sprint(min(replicas*3/2, maxScaleReplicas)))
 }
 
 // movesReplacer expands the placeholders that depend on the Rollout's steps.
@@ -36,7 +37,8 @@ func (of *normalizedSpec) movesReplacer() *strings.Replacer {
 	pairs := []string{fullUpdatePlaceholder, "update" + strings.Repeat(", promote", promotions)}
 	for i := len(steps) - 1; i >= 0; i-- {
 		if w := steps[i].SetWeight; w != nil && *w > 0 && *w < 100 {
-			pairs = append(pairs, midUpdatePlaceholder, fmt.Sprintf("update%s, until %d", strings.Repeat(", promote", manualPauses(steps[:i])), *w))
+			pairs = append(pairs, midUpdatePlaceholder,
+				fmt.Sprintf("update%s, until %d", strings.Repeat(", promote", manualPauses(steps[:i])), *w))
 			break
 		}
 	}

@@ -80,7 +80,8 @@ func nameOf(ro manifest.Object) string { return strings.TrimPrefix(ro.String(), 
 
 func unchecked(name string, at findings.Location, why string) findings.Finding {
 	return findings.Finding{
-		Rule: findings.Unchecked, When: "it cannot be checked", Rollout: name, Manifest: at, FixLocation: at, Violations: []findings.Violation{{BadOutcome: why}},
+		Rule: findings.Unchecked, When: "it cannot be checked", Rollout: name, Manifest: at, FixLocation: at,
+		Violations: []findings.Violation{{BadOutcome: why}},
 	}
 }
 
@@ -129,7 +130,8 @@ func (w *reportBuilder) finding(m rolloutEntry, s ruleResult) (out findings.Find
 		return out, false
 	}
 	out = m.finding(s.rule)
-	out.Violations, out.Replicas, out.MaxSafeReplicas, out.Run = s.violations[at], s.evaluated[at], s.maxSafeReplicas, w.reproduceArgs(s.rule, m, at)
+	out.Violations, out.Replicas, out.MaxSafeReplicas, out.Run = s.violations[at], s.evaluated[at], s.maxSafeReplicas,
+		w.reproduceArgs(s.rule, m, at)
 	if e := s.fixes[at]; e != nil {
 		out.Edit = &e.Edit
 		w.locateFix(&out, m.Object)
@@ -141,7 +143,8 @@ func (w *reportBuilder) finding(m rolloutEntry, s ruleResult) (out findings.Find
 func (m rolloutEntry) finding(s *Rule) findings.Finding {
 	at := rolloutOf(m.Object)
 	return findings.Finding{
-		Rule: s.ID, When: s.When, Precondition: s.Precondition, Rollout: at.Name, Manifest: at.Manifest, FixLocation: at.Manifest, AcceptAnnotation: m.GetAnnotations()[findings.AcceptAnnotation],
+		Rule: s.ID, When: s.When, Precondition: s.Precondition, Rollout: at.Name, Manifest: at.Manifest,
+		FixLocation: at.Manifest, AcceptAnnotation: m.GetAnnotations()[findings.AcceptAnnotation],
 	}
 }
 

@@ -43,11 +43,13 @@ var RolloutRules = []Rule{
 		ID: "size", When: "an update has all its pods", Scenario: "canary-sizes",
 		FinalValues: []FinalValue{
 			{Claim: "final-promoted", Value: "1", FailureText: "the new version is never promoted"},
-			{Claim: "canary-sizes", Value: "{replicas}", FailureText: "there are not as many pods as replicas, and so the Rollout is never Healthy"},
+			{Claim: "canary-sizes", Value: "{replicas}",
+				FailureText: "there are not as many pods as replicas, and so the Rollout is never Healthy"},
 		},
 	},
 	{
-		ID: "late", When: "the pods of an update are ready late", Scenario: "canary-progress", Set: []string{"ready=0", "progressDeadlineSeconds=10"},
+		ID: "late", When: "the pods of an update are ready late", Scenario: "canary-progress",
+		Set: []string{"ready=0", "progressDeadlineSeconds=10"},
 	},
 	{
 		ID: "rollback", When: "it is rolled back to the version before", Scenario: "rollback-window",
@@ -57,24 +59,28 @@ var RolloutRules = []Rule{
 		FinalValues: []FinalValue{{Claim: "weights", Value: "0", FailureText: "the aborted version keeps a part of the traffic"}},
 	},
 	{
-		ID: "superseded", When: "a newer version comes while an update is on its way", Scenario: "rollout", Set: []string{"script=[{on the way}, update]"},
+		ID: "superseded", When: "a newer version comes while an update is on its way", Scenario: "rollout",
+		Set: []string{"script=[{on the way}, update]"},
 	},
 	{
 		ID: "undo", When: "an update is rolled back on its way", Scenario: "rollout", Set: []string{"script=[{on the way}, roll back]"},
 	},
 	{
-		ID: "promote-full", When: "promote --full ends an update on its way", Scenario: "rollout", Set: []string{"script=[{on the way}, promote full]"},
+		ID: "promote-full", When: "promote --full ends an update on its way", Scenario: "rollout",
+		Set: []string{"script=[{on the way}, promote full]"},
 	},
 	{
 		ID: "scaled", When: "it is scaled to half as much again while an update is on its way", Scenario: "rollout",
 		Set: []string{"script=[{on the way}, scale {half more}]"},
 	},
 	{
-		ID: "blue-green-rollback", When: "a blue-green Rollout is rolled back to the version before", Scenario: "blue-green", Set: []string{"course=rollback"},
+		ID: "blue-green-rollback", When: "a blue-green Rollout is rolled back to the version before",
+		Scenario: "blue-green", Set: []string{"course=rollback"},
 		FinalValues: []FinalValue{{Claim: "active", Value: "1", FailureText: "the active Service stays with the version that is fled"}},
 	},
 	{
-		ID: "rollback-window", When: "it is rolled back to the version before", Scenario: "rollback-window", Set: []string{"rollbackWindow=1"},
+		ID: "rollback-window", When: "it is rolled back to the version before", Scenario: "rollback-window",
+		Set:          []string{"rollbackWindow=1"},
 		Precondition: "spec.rollbackWindow is set",
 	},
 }

@@ -37,7 +37,8 @@ func (w *reportBuilder) addSearchFindings(groups []*specGroup, to *findings.Repo
 		moves++
 	}
 	if moves == 0 {
-		to.Findings = append(to.Findings, unchecked("", rolloutOf(jobs[0].members[0].Object).Manifest, fmt.Sprintf("--deep: %s is too short for a single move", w.SearchTime)))
+		to.Findings = append(to.Findings, unchecked("", rolloutOf(jobs[0].members[0].Object).Manifest,
+			fmt.Sprintf("--deep: %s is too short for a single move", w.SearchTime)))
 		return
 	}
 	to.Notes = append(to.Notes, fmt.Sprintf("searched: all scripts of up to %d moves, at up to %d replicas", moves, maxReproduceReplicas))
@@ -81,7 +82,8 @@ func scriptRule(script rollout.Script) *Rule {
 		moves = append(moves, m.String())
 	}
 	text := strings.Join(moves, ", ")
-	return &Rule{ID: searchRulePrefix + text, When: "this happens to it: " + text, Scenario: rollout.Scenario{}.Name(), Set: []string{"script=[" + text + "]"}}
+	return &Rule{ID: searchRulePrefix + text, When: "this happens to it: " + text, Scenario: rollout.Scenario{}.Name(),
+		Set: []string{"script=[" + text + "]"}}
 }
 
 // searchTarget converts a spec to the search's input. It returns nil if the scenario rejects it.
@@ -99,7 +101,8 @@ func (a *evaluator) searchTarget(of *normalizedSpec, replicas int) *rolloutsearc
 func (a *evaluator) searchAll(ctx context.Context, jobs []*searchJob, moves int) bool {
 	results := make([]rolloutsearch.SearchResult, len(jobs))
 	for i, d := range jobs {
-		if results[i] = a.searchTarget(d.normalizedSpec, d.replicas).Search(ctx, moves); results[i].Moves < moves && !results[i].Exhaustive {
+		if results[i] = a.searchTarget(d.normalizedSpec, d.replicas).Search(ctx, moves); results[i].Moves < moves &&
+			!results[i].Exhaustive {
 			return false
 		}
 	}

@@ -16,7 +16,9 @@ func (w *reportBuilder) warnings(f *manifest.Set) []findings.Warning {
 	parallelFor(len(objects), func(i int) {
 		for _, field := range objects[i].FieldWarnings() {
 			at := w.Origin(objects[i], field.Field)
-			found[i] = append(found[i], findings.Warning{Location: findings.Location{File: at.File, Line: max(at.Line, 1)}, Text: fmt.Sprintf("%s: %s", objects[i].GetKind(), field.Text)})
+			found[i] = append(found[i],
+				findings.Warning{Location: findings.Location{File: at.File, Line: max(at.Line, 1)},
+					Text: fmt.Sprintf("%s: %s", objects[i].GetKind(), field.Text)})
 		}
 	})
 	var out []findings.Warning

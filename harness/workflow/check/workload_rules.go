@@ -32,7 +32,8 @@ type remedy struct {
 
 var workloadRules = []workloadRule{
 	{
-		Rule{ID: "restart", When: "it is restarted or updated", Scenario: "single-replica-restart", Guards: []string{workload.OutageGuard}}, podOwner.restart,
+		Rule{ID: "restart", When: "it is restarted or updated", Scenario: "single-replica-restart", Guards: []string{workload.OutageGuard}},
+		podOwner.restart,
 		[]remedy{{"maxUnavailable", "make it 0, with a maxSurge of 1", []string{"maxUnavailable=0", "maxSurge=1"}}},
 	},
 	{
@@ -104,8 +105,10 @@ func checkPreStop(pod corev1.PodSpec) (findings.Finding, bool) {
 		field := fmt.Sprintf("spec.template.spec.containers[%d].lifecycle.preStop", i)
 		return findings.Finding{
 			Rule: stopRuleID, When: "a pod is stopped",
-			Violations: []findings.Violation{{BadOutcome: fmt.Sprintf("the hook takes all %d s of grace, and the program is killed 2 s after SIGTERM", grace)}},
-			Edit:       &findings.Edit{Field: field, At: field, Current: fmt.Sprintf("a sleep of %d s", seconds), Instruction: fmt.Sprintf("raise terminationGracePeriodSeconds, to %d plus what the program takes to end", seconds)},
+			Violations: []findings.Violation{{BadOutcome: fmt.Sprintf("the hook takes all %d s of grace, and the program is killed 2 s after SIGTERM",
+				grace)}},
+			Edit: &findings.Edit{Field: field, At: field, Current: fmt.Sprintf("a sleep of %d s", seconds),
+				Instruction: fmt.Sprintf("raise terminationGracePeriodSeconds, to %d plus what the program takes to end", seconds)},
 		}, true
 	}
 	return findings.Finding{}, false

@@ -32,7 +32,8 @@ func (o podOwner) number(param string) int {
 
 // readPodOwners reads the valid Deployments, StatefulSets and Rollouts.
 func readPodOwners(f *manifest.Set) []podOwner {
-	objects := slices.DeleteFunc(slices.Concat(f.Workloads, f.Rollouts, f.DuplicateRollouts), func(o manifest.Object) bool { return o.InvalidReason != "" })
+	objects := slices.DeleteFunc(slices.Concat(f.Workloads, f.Rollouts, f.DuplicateRollouts),
+		func(o manifest.Object) bool { return o.InvalidReason != "" })
 	all := make([]podOwner, len(objects))
 	parallelFor(len(all), func(i int) {
 		all[i].Object = objects[i]
@@ -70,7 +71,8 @@ func (w *reportBuilder) workloads(f *manifest.Set, to *findings.Report) {
 		to.AddCaveats(at.Manifest, statefulSetNotes(o)...)
 		for _, one := range found[i] {
 			one.Kind, one.Rollout, one.Manifest = kind, at.Name, at.Manifest
-			one.FixLocation, one.AcceptAnnotation = cmp.Or(one.FixLocation, at.Manifest), cmp.Or(one.AcceptAnnotation, o.GetAnnotations()[findings.AcceptAnnotation])
+			one.FixLocation, one.AcceptAnnotation = cmp.Or(one.FixLocation, at.Manifest),
+				cmp.Or(one.AcceptAnnotation, o.GetAnnotations()[findings.AcceptAnnotation])
 			w.addFinding(to, one)
 		}
 	}
@@ -146,6 +148,7 @@ func (a *evaluator) evaluateWorkload(h workloadRule, s scenario.Scenario, m podO
 			return workloadEvaluation{evaluation: evaluation{unsupported: err}}
 		}
 		p, err := scenario.Evaluate(s, input(params, a.version))
-		return workloadEvaluation{evaluation{violations: h.violations(p, 0), unsupported: err}, scenario.NonDefaultSettings(s.Defaults(), params)}
+		return workloadEvaluation{evaluation{violations: h.violations(p, 0), unsupported: err},
+			scenario.NonDefaultSettings(s.Defaults(), params)}
 	})
 }

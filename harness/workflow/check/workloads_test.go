@@ -33,7 +33,8 @@ spec:
 }
 
 func pdbManifest(name, app, limit string) string {
-	return fmt.Sprintf("apiVersion: policy/v1\nkind: PodDisruptionBudget\nmetadata: {name: %s}\nspec:\n  %s\n  selector: {matchLabels: {app: %s}}\n---\n", name, limit, app)
+	return fmt.Sprintf("apiVersion: policy/v1\nkind: PodDisruptionBudget\nmetadata: {name: %s}\nspec:\n  %s\n  selector: {matchLabels: {app: %s}}\n---\n",
+		name, limit, app)
 }
 
 const autoscaler = "{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: web}, spec: {minReplicas: 3, maxReplicas: 30, scaleTargetRef: {kind: Deployment, name: web}}}"
@@ -56,29 +57,40 @@ func TestDeploymentsAndStatefulSets(t *testing.T) {
 		return workloadManifest("Deployment", "", "", fmt.Sprintf("lifecycle: {preStop: {exec: {command: [sh, -c, sleep %d]}}}", seconds))
 	}
 	for name, c := range map[string]struct{ text, want string }{
-		"one pod":                        {one, ""},
-		"one pod and no surge":           {workloadManifest("Deployment", "", "strategy: {rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}", ""), "restart:6 make it 0"},
-		"Recreate is meant":              {workloadManifest("Deployment", "", "strategy: {type: Recreate}", ""), ""},
-		"a budget with room":             {three + pdbManifest("a", "web", "minAvailable: 2"), ""},
-		"a budget that is rounded up":    {three + pdbManifest("a", "web", "minAvailable: 70%"), "drain:16 put maxUnavailable: 1 in its place"},
-		"a budget of other pods":         {three + pdbManifest("a", "db", "maxUnavailable: 0"), ""},
-		"a budget over the only pod":     {one + pdbManifest("a", "web", "minAvailable: 1"), "drain:5 make it 2"},
-		"two budgets":                    {three + pdbManifest("a", "web", "minAvailable: 1") + pdbManifest("b", "web", "minAvailable: 1"), "drain:19 let one budget select them"},
-		"a budget over a StatefulSet":    {workloadManifest("StatefulSet", "replicas: 3", "updateStrategy: {type: OnDelete}", "") + pdbManifest("a", "web", "maxUnavailable: 0"), "drain:16 put maxUnavailable: 1 in its place"},
-		"replicas under an autoscaler":   {three + autoscaler, "apply:5 delete it"},
-		"none under an autoscaler":       {workloadManifest("Deployment", "", "", "") + autoscaler, ""},
-		"a short hook":                   {hook(5), ""},
-		"a long hook":                    {hook(45), "stop:10 raise terminationGracePeriodSeconds"},
-		"a hook in minutes":              {strings.Replace(hook(1), "sleep 1", "sleep 1m", 1), "stop:10 raise terminationGracePeriodSeconds"},
-		"all pods at once":               {workloadManifest("Deployment", "replicas: 4", "strategy: {rollingUpdate: {maxUnavailable: 100%}}", ""), "restart:6 make it 0"},
-		"a budget over two of one pod":   {one + strings.Replace(one, "name: web", "name: other", 1) + pdbManifest("a", "web", "minAvailable: 1"), ""},
-		"a budget over hundreds":         {workloadManifest("Deployment", "replicas: 300", "", "") + pdbManifest("a", "web", "minAvailable: 300"), "drain:16 put maxUnavailable: 1 in its place"},
-		"and one with room":              {workloadManifest("Deployment", "replicas: 300", "", "") + pdbManifest("a", "web", "minAvailable: 299"), ""},
-		"only the budget says where":     {one + pdbManifest("a, namespace: shop", "web", "minAvailable: 1"), "drain:5 make it 2"},
-		"a budget over a Rollout":        {strings.Replace(workloadManifest("Rollout", "replicas: 4", "strategy: {canary: {}}", ""), "apps/v1", "argoproj.io/v1alpha1", 1) + pdbManifest("a", "web", "maxUnavailable: 0"), "drain:16 put maxUnavailable: 1 in its place"},
-		"an autoscaler of thousands":     {three + strings.Replace(autoscaler, "30", "3000", 1), "apply:5 delete it"},
-		"one that no server takes":       {three + strings.Replace(autoscaler, "30", "2", 1), "unchecked:1 "},
-		"KEDA":                           {three + "{apiVersion: keda.sh/v1alpha1, kind: ScaledObject, metadata: {name: a}, spec: {scaleTargetRef: {name: web}}}", "apply:5 delete it"},
+		"one pod": {one, ""},
+		"one pod and no surge": {workloadManifest("Deployment", "",
+			"strategy: {rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}", ""), "restart:6 make it 0"},
+		"Recreate is meant":  {workloadManifest("Deployment", "", "strategy: {type: Recreate}", ""), ""},
+		"a budget with room": {three + pdbManifest("a", "web", "minAvailable: 2"), ""},
+		"a budget that is rounded up": {three + pdbManifest("a", "web", "minAvailable: 70%"),
+			"drain:16 put maxUnavailable: 1 in its place"},
+		"a budget of other pods":     {three + pdbManifest("a", "db", "maxUnavailable: 0"), ""},
+		"a budget over the only pod": {one + pdbManifest("a", "web", "minAvailable: 1"), "drain:5 make it 2"},
+		"two budgets": {three + pdbManifest("a", "web", "minAvailable: 1") + pdbManifest("b", "web", "minAvailable: 1"),
+			"drain:19 let one budget select them"},
+		"a budget over a StatefulSet": {workloadManifest("StatefulSet", "replicas: 3", "updateStrategy: {type: OnDelete}", "") +
+			pdbManifest("a", "web", "maxUnavailable: 0"), "drain:16 put maxUnavailable: 1 in its place"},
+		"replicas under an autoscaler": {three + autoscaler, "apply:5 delete it"},
+		"none under an autoscaler":     {workloadManifest("Deployment", "", "", "") + autoscaler, ""},
+		"a short hook":                 {hook(5), ""},
+		"a long hook":                  {hook(45), "stop:10 raise terminationGracePeriodSeconds"},
+		"a hook in minutes":            {strings.Replace(hook(1), "sleep 1", "sleep 1m", 1), "stop:10 raise terminationGracePeriodSeconds"},
+		"all pods at once": {workloadManifest("Deployment", "replicas: 4",
+			"strategy: {rollingUpdate: {maxUnavailable: 100%}}", ""), "restart:6 make it 0"},
+		"a budget over two of one pod": {one + strings.Replace(one, "name: web", "name: other", 1) +
+			pdbManifest("a", "web", "minAvailable: 1"), ""},
+		"a budget over hundreds": {workloadManifest("Deployment", "replicas: 300", "", "") +
+			pdbManifest("a", "web", "minAvailable: 300"), "drain:16 put maxUnavailable: 1 in its place"},
+		"and one with room":          {workloadManifest("Deployment", "replicas: 300", "", "") + pdbManifest("a", "web", "minAvailable: 299"), ""},
+		"only the budget says where": {one + pdbManifest("a, namespace: shop", "web", "minAvailable: 1"), "drain:5 make it 2"},
+		"a budget over a Rollout": {strings.Replace(workloadManifest("Rollout", "replicas: 4", "strategy: {canary: {}}", ""),
+			"apps/v1", "argoproj.io/v1alpha1", 1) + pdbManifest("a", "web", "maxUnavailable: 0"),
+			"drain:16 put maxUnavailable: 1 in its place"},
+		"an autoscaler of thousands": {three + strings.Replace(autoscaler, "30", "3000", 1), "apply:5 delete it"},
+		"one that no server takes":   {three + strings.Replace(autoscaler, "30", "2", 1), "unchecked:1 "},
+		"KEDA": {three +
+			"{apiVersion: keda.sh/v1alpha1, kind: ScaledObject, metadata: {name: a}, spec: {scaleTargetRef: {name: web}}}",
+			"apply:5 delete it"},
 		"an export has the autoscaler's": {strings.Replace(three, "name: web", "name: web, uid: a", 1) + autoscaler, ""},
 		"no pods":                        {workloadManifest("Deployment", "replicas: 0", "", "") + pdbManifest("a", "web", "minAvailable: 1"), ""},
 		"what no server takes":           {workloadManifest("Deployment", "replicas: three", "", ""), "unchecked:1 "},
@@ -122,7 +134,8 @@ func TestADeepCheck(t *testing.T) {
 		t.Fatal(err)
 	}
 	for budget, want := range map[time.Duration]string{time.Hour: "search-overload:", time.Nanosecond: "unchecked:1"} {
-		if r := check.Run(source.Objects, check.Options{Version: "v1.8.2", SearchTime: budget, Origin: source.Origin}); !strings.Contains(briefly(r.Findings), want) {
+		if r := check.Run(source.Objects,
+			check.Options{Version: "v1.8.2", SearchTime: budget, Origin: source.Origin}); !strings.Contains(briefly(r.Findings), want) {
 			t.Errorf("in %s: %q, want %q; aside are %q", budget, briefly(r.Findings), want, briefly(r.Advisories))
 		}
 	}

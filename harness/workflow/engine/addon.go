@@ -66,7 +66,8 @@ func (r RolloutsAddon) asProcess(ctx context.Context, c cluster.Cluster, artifac
 	}
 	sup := process.NewSupervisor(process.Options{Mark: process.Mark{Cluster: c.Name(), Root: r.Root, Owner: owner}})
 	_, err = argorollouts.Start(ctx, sup, argorollouts.Config{
-		Binary: binary, Version: artifact.Version, Kubeconfig: c.Kubeconfig(), LogDir: host.LogDir(), HealthPort: ports[0], MetricsPort: ports[1],
+		Binary: binary, Version: artifact.Version, Kubeconfig: c.Kubeconfig(), LogDir: host.LogDir(),
+		HealthPort: ports[0], MetricsPort: ports[1],
 		Clock: r.Clock, Detached: true,
 	})
 	return errors.Join(err, sup.Close(context.WithoutCancel(ctx)))
@@ -86,7 +87,8 @@ func (r RolloutsAddon) inPod(ctx context.Context, c cluster.Cluster, loader clus
 		return err
 	}
 	deployed, err := argorollouts.Deploy(ctx, argorollouts.DeployConfig{
-		REST: c.RESTConfig(), Namespace: argorollouts.Namespace, WatchNamespace: "default", Image: image.Ref, Assets: artifact.Assets, Version: artifact.Version,
+		REST: c.RESTConfig(), Namespace: argorollouts.Namespace, WatchNamespace: "default", Image: image.Ref,
+		Assets: artifact.Assets, Version: artifact.Version,
 	})
 	if err != nil {
 		return err

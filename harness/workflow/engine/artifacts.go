@@ -105,7 +105,8 @@ func (p Artifacts) Components(cell plan.Cell) []recording.Component {
 		if !ok {
 			continue
 		}
-		c := recording.Component{Name: a.Component, Version: a.Version, Base: a.Origin.Base, Source: a.Origin.Kind, Digests: map[string]string{}}
+		c := recording.Component{Name: a.Component, Version: a.Version, Base: a.Origin.Base, Source: a.Origin.Kind,
+			Digests: map[string]string{}}
 		for _, b := range a.Binaries {
 			if p.isUsed(a.Component, b.Name) {
 				c.Digests[b.Name] = "sha256:" + b.SHA256
@@ -117,7 +118,8 @@ func (p Artifacts) Components(cell plan.Cell) []recording.Component {
 		out = append(out, c)
 	}
 	if cluster.CapabilitiesOf(cell.Provider).Has(cluster.Kubelet) {
-		out = append(out, recording.Component{Name: scenario.Kubernetes, Version: cell.Versions[scenario.Kubernetes], Source: fromNodeImage})
+		out = append(out, recording.Component{Name: scenario.Kubernetes, Version: cell.Versions[scenario.Kubernetes],
+			Source: fromNodeImage})
 	}
 	return out
 }

@@ -54,9 +54,11 @@ func TestBuildRequests(t *testing.T) {
 		versions map[string]string
 		want     string
 	}{
-		"a controller manager of its own": {"", map[string]string{"kubernetes": "v1.37.2", "kube-controller-manager": "v1.36.3"}, "etcd , kwok , kubernetes v1.37.2, kube-controller-manager v1.36.3"},
-		"istiod beside a cluster":         {"embedded", map[string]string{"kubernetes": "v1.37.2", "istiod": "v0.1.0"}, "etcd , kwok , traffic , kubernetes v1.37.2, istiod v0.1.0"},
-		"istiod in a cluster":             {"kind", map[string]string{"kubernetes": "v1.37.2", "istiod": "v0.1.0"}, "traffic , istiod v0.1.0"},
+		"a controller manager of its own": {"", map[string]string{"kubernetes": "v1.37.2", "kube-controller-manager": "v1.36.3"},
+			"etcd , kwok , kubernetes v1.37.2, kube-controller-manager v1.36.3"},
+		"istiod beside a cluster": {"embedded", map[string]string{"kubernetes": "v1.37.2", "istiod": "v0.1.0"},
+			"etcd , kwok , traffic , kubernetes v1.37.2, istiod v0.1.0"},
+		"istiod in a cluster": {"kind", map[string]string{"kubernetes": "v1.37.2", "istiod": "v0.1.0"}, "traffic , istiod v0.1.0"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

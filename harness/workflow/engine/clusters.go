@@ -66,7 +66,8 @@ func (c *clusterPool) get(ctx context.Context, cell plan.Cell, up func(context.C
 	return &lease{got, s}, nil
 }
 
-func (c *clusterPool) running(ctx context.Context, s *sharedCluster, up func(context.Context) (cluster.Cluster, error)) (cluster.Cluster, error) {
+func (c *clusterPool) running(ctx context.Context, s *sharedCluster,
+	up func(context.Context) (cluster.Cluster, error)) (cluster.Cluster, error) {
 	select {
 	case <-s.turn:
 		defer func() { s.turn <- struct{}{} }()

@@ -39,7 +39,10 @@ type fakeClusters struct {
 
 func newFakeClusters(t *testing.T) *fakeClusters {
 	t.Helper()
-	f := &fakeClusters{server: httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusForbidden) }))}
+	f := &fakeClusters{server: httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter,
+		_ *http.Request) {
+		http.Error(w, "no", http.StatusForbidden)
+	}))}
 	t.Cleanup(f.server.Close)
 	return f
 }
@@ -234,7 +237,8 @@ func TestTeardownLeftoversAreReported(t *testing.T) {
 		if out, err := e.Run(t.Context(), cells[0], nil, 1); err != nil || out.Cleanup != nil {
 			t.Errorf("left %v, error %v", out.Cleanup, err)
 		}
-		if err := e.Close(t.Context()); cluster.AsCleanupError(err) == nil || !strings.Contains(err.Error(), "left: cluster v1.37.2, to be removed with `reckon clean`: no answer") {
+		if err := e.Close(t.Context()); cluster.AsCleanupError(err) == nil ||
+			!strings.Contains(err.Error(), "left: cluster v1.37.2, to be removed with `reckon clean`: no answer") {
 			t.Errorf("Close: %v", err)
 		}
 		if err := e.Close(t.Context()); err != nil {

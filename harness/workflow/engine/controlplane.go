@@ -54,7 +54,8 @@ func (c *controlPlane) close(ctx context.Context) error {
 // and resource use.
 var istiodMetrics = []string{
 	"pilot_xds", "pilot_proxy_convergence_time", "pilot_proxy_queue_time", "pilot_push_triggers", "pilot_services", "process_",
-	"go_goroutines", "go_gc_gomemlimit_bytes", "go_memstats_heap_alloc_bytes", "go_memstats_heap_inuse_bytes", "go_memstats_stack_inuse_bytes",
+	"go_goroutines", "go_gc_gomemlimit_bytes", "go_memstats_heap_alloc_bytes", "go_memstats_heap_inuse_bytes",
+	"go_memstats_stack_inuse_bytes",
 	"go_memstats_sys_bytes", "go_memstats_next_gc_bytes", "go_memstats_alloc_bytes_total", "go_sched_",
 }
 
@@ -67,16 +68,18 @@ const memoryInterval = 250 * time.Millisecond
 
 // observer returns an Observer that records replica events, samples each replica and passes the
 // Ready endpoints to ready.
-func (r *run) observer(fail context.CancelCauseFunc, rec *recorder.Recorder, pulse *pushMonitor, ready func([]istio.Endpoint)) istio.Observer {
+func (r *run) observer(fail context.CancelCauseFunc, rec *recorder.Recorder, pulse *pushMonitor,
+	ready func([]istio.Endpoint)) istio.Observer {
 	return istio.Observer{
 		Now:     rec.Now,
 		OnEvent: func(e recording.Replica) { rec.Observe(recording.Record{Replica: &e}) },
 		OnReady: ready,
 		OnStart: func(ctx context.Context, replica string, metrics incluster.Endpoint, pid int) {
 			labels := map[string]string{"replica": replica}
-			go rec.RunSampler(ctx, pulse.watch(ctx, replica, recorder.MetricsSampler(istio.Name+"/"+replica, sampleInterval, recorder.MetricsEndpoint{
-				URL: metrics.URL, HTTP: metrics.HTTP, Prefixes: istiodMetrics, Buckets: istiodBuckets, Labels: labels,
-			})))
+			go rec.RunSampler(ctx, pulse.watch(ctx, replica,
+				recorder.MetricsSampler(istio.Name+"/"+replica, sampleInterval, recorder.MetricsEndpoint{
+					URL: metrics.URL, HTTP: metrics.HTTP, Prefixes: istiodMetrics, Buckets: istiodBuckets, Labels: labels,
+				})))
 			if pid > 0 {
 				go rec.RunSampler(ctx, recorder.MemorySampler("memory/"+replica, memoryInterval, pid, labels))
 			}

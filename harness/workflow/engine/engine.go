@@ -97,7 +97,8 @@ func (e *Engine) Run(ctx context.Context, cell plan.Cell, parts Artifacts, repet
 	if err != nil {
 		return nil, err
 	}
-	r := &run{engine: e, cell: cell, parts: parts, scenario: s, params: params, dir: dir, repetition: repetition, seed: int64(rand.Uint32()), on: cluster.CapabilitiesOf(cell.Provider)}
+	r := &run{engine: e, cell: cell, parts: parts, scenario: s, params: params, dir: dir, repetition: repetition,
+		seed: int64(rand.Uint32()), on: cluster.CapabilitiesOf(cell.Provider)}
 	r.runtime = r.newRuntime()
 	err = r.runOnCluster(ctx)
 	e.clusters.runFinished(context.WithoutCancel(ctx), cell, r.progressf)
@@ -222,7 +223,8 @@ func (r *run) runOnCluster(ctx context.Context) (err error) {
 func (r *run) up(ctx context.Context, provider cluster.Provider) (cluster.Cluster, error) {
 	up := func(ctx context.Context) (cluster.Cluster, error) {
 		r.progressf("starting a cluster with Kubernetes %s", r.cell.Versions[scenario.Kubernetes])
-		c, err := provider.Up(ctx, cluster.Options{Nodes: r.cell.Nodes, Labels: map[string]string{"run": string(r.dir)}, Logs: r.dir.File(LogDir)})
+		c, err := provider.Up(ctx, cluster.Options{Nodes: r.cell.Nodes, Labels: map[string]string{"run": string(r.dir)},
+			Logs: r.dir.File(LogDir)})
 		if err != nil {
 			return nil, err
 		}

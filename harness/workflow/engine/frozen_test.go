@@ -33,7 +33,8 @@ const drillNamespace = "drill"
 
 // frozen returns a disturbance that stops the named process with SIGSTOP for a while and calls
 // meddle meanwhile.
-func frozen(name string, long time.Duration, meddle func(context.Context, cluster.Cluster) error) func(context.Context, cluster.Cluster) error {
+func frozen(name string, long time.Duration, meddle func(context.Context, cluster.Cluster) error) func(context.Context,
+	cluster.Cluster) error {
 	return func(ctx context.Context, c cluster.Cluster) error {
 		if err := sendTo(c, name, syscall.SIGSTOP); err != nil {
 			return err
@@ -90,7 +91,8 @@ func TestFrozenComponentDoesNotPassQuietClaim(t *testing.T) {
 				}
 				t.Parallel()
 				r := newRig(t, "quiet="+quiet.String())
-				r.Disturbances = []engine.Disturbance{{Name: "freeze " + part, Step: runner.StepQuiet, Do: frozen(part, quiet+time.Second, meddle)}}
+				r.Disturbances = []engine.Disturbance{{Name: "freeze " + part, Step: runner.StepQuiet,
+					Do: frozen(part, quiet+time.Second, meddle)}}
 				v := r.judged().Run.Verdict
 				if claim := claimOf(t, v, "quiet"); v.Outcome == judge.Pass || claim.Status == judge.Held {
 					t.Errorf("%s, and the claim is %s: %s", v.Outcome, claim.Status, claim.Observed)
@@ -108,7 +110,8 @@ func TestPermanentlyFrozenComponentIsInconclusive(t *testing.T) {
 		return sendTo(c, cluster.ControllerManager, syscall.SIGSTOP)
 	}}}
 	v := r.judged().Run.Verdict
-	if claim := claimOf(t, v, "quiet"); v.Outcome != judge.Undecided || !strings.HasPrefix(claim.Why, cluster.ControllerManager+" gave no sign of life") {
+	if claim := claimOf(t, v, "quiet"); v.Outcome != judge.Undecided ||
+		!strings.HasPrefix(claim.Why, cluster.ControllerManager+" gave no sign of life") {
 		t.Errorf("%s: %+v", v.Outcome, claim)
 	}
 }
@@ -119,12 +122,13 @@ func TestSlowControllerPasses(t *testing.T) {
 	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	r := newRig(t, "replicas=3", "minPodsPerReplicaSet=2", "ramp=300ms")
-	r.Disturbances = []engine.Disturbance{{Name: "hesitate", Step: rollouts.TitleRollback, Do: func(ctx context.Context, c cluster.Cluster) error {
-		if err := awaitSize(ctx, c, 2); err != nil {
-			return err
-		}
-		return frozen(argorollouts.Name, time.Second, func(context.Context, cluster.Cluster) error { return nil })(ctx, c)
-	}}}
+	r.Disturbances = []engine.Disturbance{{Name: "hesitate", Step: rollouts.TitleRollback,
+		Do: func(ctx context.Context, c cluster.Cluster) error {
+			if err := awaitSize(ctx, c, 2); err != nil {
+				return err
+			}
+			return frozen(argorollouts.Name, time.Second, func(context.Context, cluster.Cluster) error { return nil })(ctx, c)
+		}}}
 	wantPass(t, r.judged())
 }
 

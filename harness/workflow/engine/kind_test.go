@@ -47,7 +47,9 @@ func newKindRig(t *testing.T) *kindRig {
 	t.Helper()
 	tier.ReckonPathForKind(t)
 	b := &toolchain.Builder{}
-	r := &kindRig{t: t, messages: &progress{}, provider: providers.NewKind(providers.Config{Root: filepath.Join(t.TempDir(), "clusters"), Builder: b, NodeImage: "build", Progress: func(string) {}})}
+	r := &kindRig{t: t, messages: &progress{},
+		provider: providers.NewKind(providers.Config{Root: filepath.Join(t.TempDir(), "clusters"), Builder: b,
+			NodeImage: "build", Progress: func(string) {}})}
 	r.Engine = &engine.Engine{
 		Results: t.TempDir(), Builder: b, Clock: clock.RealClock{}, ReckonVersion: "test", Progress: r.messages.add,
 		Provider: func(plan.Cell, engine.Artifacts) (cluster.Provider, error) { return r.provider, nil },
@@ -89,7 +91,8 @@ func (r *kindRig) judged() *engine.RunResult {
 	if err != nil {
 		r.t.Fatalf("no verdict: %v", err)
 	}
-	r.t.Logf("%s, %d facts, %.1f s: %s", out.Run.Verdict.Outcome, out.Run.Verdict.Facts, out.Run.Verdict.LastedSec, strings.Join(out.Run.Verdict.Reasons, "; "))
+	r.t.Logf("%s, %d facts, %.1f s: %s", out.Run.Verdict.Outcome, out.Run.Verdict.Facts, out.Run.Verdict.LastedSec,
+		strings.Join(out.Run.Verdict.Reasons, "; "))
 	return out
 }
 
@@ -122,7 +125,8 @@ func passes(t *testing.T, r *kindRig) {
 		t.Errorf("outcome %s", out.Run.Verdict.Outcome)
 	}
 	again, err := engine.Judge(out.Dir, engine.PredictFromHeader)
-	if err != nil || again.Verdict.Outcome != out.Run.Verdict.Outcome || !slices.EqualFunc(again.Verdict.Claims, out.Run.Verdict.Claims, sameClaim) {
+	if err != nil || again.Verdict.Outcome != out.Run.Verdict.Outcome ||
+		!slices.EqualFunc(again.Verdict.Claims, out.Run.Verdict.Claims, sameClaim) {
 		t.Errorf("judged again: %v, %v", again.Verdict.Outcome, err)
 	}
 	due := int64(0)

@@ -61,15 +61,18 @@ type meshRun struct {
 func newMeshRun(t *testing.T, provider string, script func(ctx context.Context, st *driver.Driver) error) *meshRun {
 	t.Helper()
 	m := &meshRun{t: t, clusters: filepath.Join(t.TempDir(), "clusters")}
-	cell := plan.Cell{Name: "mesh", Drill: "mesh", Scenario: "mesh", Params: []byte("{}"), Provider: provider, Versions: map[string]string{}, Repeat: 1}
+	cell := plan.Cell{Name: "mesh", Drill: "mesh", Scenario: "mesh", Params: []byte("{}"), Provider: provider,
+		Versions: map[string]string{}, Repeat: 1}
 	for _, c := range toolchain.Catalogue() {
 		if c.Name == scenario.Kubernetes || c.Name == scenario.Istiod {
 			cell.Versions[c.Name] = c.Default
 		}
 	}
-	e := &Engine{Results: t.TempDir(), Builder: &toolchain.Builder{}, Clock: clock.RealClock{}, ReckonVersion: "test", Progress: func(p Progress) { t.Log(p.Text) }}
+	e := &Engine{Results: t.TempDir(), Builder: &toolchain.Builder{}, Clock: clock.RealClock{}, ReckonVersion: "test",
+		Progress: func(p Progress) { t.Log(p.Text) }}
 	e.Provider = func(_ plan.Cell, parts Artifacts) (cluster.Provider, error) {
-		return providers.New(provider, providers.Config{Root: m.clusters, Artifacts: parts, Builder: e.Builder, NodeImage: "build", Progress: func(step string) { t.Log(step) }})
+		return providers.New(provider, providers.Config{Root: m.clusters, Artifacts: parts, Builder: e.Builder,
+			NodeImage: "build", Progress: func(step string) { t.Log(step) }})
 	}
 	parts, err := e.Build(t.Context(), cell)
 	if err != nil {
@@ -79,7 +82,8 @@ func newMeshRun(t *testing.T, provider string, script func(ctx context.Context, 
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.run = &run{engine: e, cell: cell, parts: parts, scenario: meshScenario{script}, params: &struct{}{}, dir: dir, repetition: 1, on: cluster.CapabilitiesOf(provider)}
+	m.run = &run{engine: e, cell: cell, parts: parts, scenario: meshScenario{script}, params: &struct{}{},
+		dir: dir, repetition: 1, on: cluster.CapabilitiesOf(provider)}
 	m.runtime = m.newRuntime()
 	return m
 }
@@ -167,10 +171,12 @@ const (
 func loseOne(how component.Eviction) func(ctx context.Context, st *driver.Driver) error {
 	return func(ctx context.Context, st *driver.Driver) error {
 		mesh := st.ControlPlane
-		if err := mesh.Deploy(ctx, component.IstiodSpec{Replicas: istiodReplicas, ConnectionAge: 30 * time.Second, RequestLimit: 100}); err != nil {
+		if err := mesh.Deploy(ctx, component.IstiodSpec{Replicas: istiodReplicas, ConnectionAge: 30 * time.Second,
+			RequestLimit: 100}); err != nil {
 			return err
 		}
-		if err := mesh.Connect(ctx, driver.ProxyConfig{Proxies: manyProxies, ConnectionAge: 30 * time.Second, Grace: 11 * time.Second}); err != nil {
+		if err := mesh.Connect(ctx,
+			driver.ProxyConfig{Proxies: manyProxies, ConnectionAge: 30 * time.Second, Grace: 11 * time.Second}); err != nil {
 			return err
 		}
 		if err := st.Sleep(ctx, 2*time.Second); err != nil { // allow some scrapes
@@ -229,7 +235,8 @@ func (m *meshRun) wantSamples() {
 	if peak < manyProxies || replicas < istiodReplicas+1 {
 		m.t.Errorf("pilot_xds reached %v in %d replicas", peak, replicas)
 	}
-	for _, series := range []string{"pilot_xds_pushes", "pilot_xds_push_time_bucket", "process_resident_memory_bytes", "go_sched_gomaxprocs_threads"} {
+	for _, series := range []string{"pilot_xds_pushes", "pilot_xds_push_time_bucket", "process_resident_memory_bytes",
+		"go_sched_gomaxprocs_threads"} {
 		if sum, n := m.peak(series); sum == 0 || n < istiodReplicas {
 			m.t.Errorf("%s reached %v in %d replicas", series, sum, n)
 		}
@@ -261,7 +268,8 @@ func TestIstiodAsProcessesLosesAReplica(t *testing.T) {
 			if !slices.Equal(lives["istiod-0"], events) {
 				t.Errorf("istiod-0: %v, want %v", lives["istiod-0"], events)
 			}
-			if want := []string{"started", "ready", "unready end of run", "gone end of run"}; !slices.Equal(lives["istiod-3"], want) || len(lives) != istiodReplicas+1 {
+			if want := []string{"started", "ready", "unready end of run", "gone end of run"}; !slices.Equal(lives["istiod-3"], want) ||
+				len(lives) != istiodReplicas+1 {
 				t.Errorf("istiod-3: %v of %v, want %v", lives["istiod-3"], lives, want)
 			}
 			m.wantSamples()
@@ -378,7 +386,8 @@ func TestProxyCrashMakesRunInvalid(t *testing.T) {
 		<-ctx.Done()
 		return context.Cause(ctx)
 	})
-	if err := m.record(t.Context()); !errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), "the fleet of proxies ended by itself") || !strings.Contains(err.Error(), "signal: killed") {
+	if err := m.record(t.Context()); !errors.Is(err, ErrInvalid) ||
+		!strings.Contains(err.Error(), "the fleet of proxies ended by itself") || !strings.Contains(err.Error(), "signal: killed") {
 		t.Errorf("error %v", err)
 	}
 }
@@ -390,7 +399,8 @@ func losePods(ctx context.Context, st *driver.Driver) error {
 	if err := mesh.Deploy(ctx, spec); err != nil {
 		return err
 	}
-	if err := mesh.Connect(ctx, driver.ProxyConfig{Proxies: manyProxies, ConnectionAge: 30 * time.Second, Grace: 11 * time.Second}); err != nil {
+	if err := mesh.Connect(ctx, driver.ProxyConfig{Proxies: manyProxies, ConnectionAge: 30 * time.Second,
+		Grace: 11 * time.Second}); err != nil {
 		return err
 	}
 	if err := st.Sleep(ctx, 3*time.Second); err != nil { // allow some scrapes

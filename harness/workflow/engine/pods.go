@@ -170,7 +170,8 @@ func (s *podRuntime) controlPlane(fail context.CancelCauseFunc, rec *recorder.Re
 	}}
 	pulse := newPushMonitor(r.engine.Clock)
 	held, err := istio.ControlDeployment(s.watching, installed, istio.DeploymentConfig{
-		Kube: kube, Chart: s.chart, Metrics: installed.Metrics, Clock: r.engine.Clock, Observer: r.observer(fail, rec, pulse, func([]istio.Endpoint) {}),
+		Kube: kube, Chart: s.chart, Metrics: installed.Metrics, Clock: r.engine.Clock,
+		Observer: r.observer(fail, rec, pulse, func([]istio.Endpoint) {}),
 	})
 	if err != nil {
 		return nil, err
@@ -193,8 +194,9 @@ func (s *podRuntime) sampleThrottling(rec *recorder.Recorder) error {
 		recordCPUCount(rec, int(node.Status.Capacity.Cpu().Value())) // all nodes share one host
 		at := s.client.NodeEndpoint(node.Name, "metrics/cadvisor")
 		go rec.RunSampler(s.watching, recorder.MetricsSampler("cgroups/"+node.Name, throttleInterval, recorder.MetricsEndpoint{
-			URL: at.URL, HTTP: at.HTTP, Prefixes: []string{"container_cpu_cfs_", recording.CPUUsageSeconds}, RequiredLabels: map[string]string{"namespace": istio.Namespace},
-			Labels: map[string]string{"node": node.Name},
+			URL: at.URL, HTTP: at.HTTP, Prefixes: []string{"container_cpu_cfs_", recording.CPUUsageSeconds},
+			RequiredLabels: map[string]string{"namespace": istio.Namespace},
+			Labels:         map[string]string{"node": node.Name},
 		}))
 	}
 	return nil
@@ -262,7 +264,8 @@ func (s *podRuntime) controller(ctx context.Context, fail context.CancelCauseFun
 
 // follow copies a container's log to a file until end is called, and records the lines for which
 // worth returns true.
-func (s *podRuntime) follow(fail context.CancelCauseFunc, rec *recorder.Recorder, component string, of incluster.Container, worth func(line string) bool) {
+func (s *podRuntime) follow(fail context.CancelCauseFunc, rec *recorder.Recorder, component string,
+	of incluster.Container, worth func(line string) bool) {
 	line := rec.LogLine(component)
 	file, err := os.Create(filepath.Join(s.run.dir.File(LogDir), component+".log"))
 	if err != nil {

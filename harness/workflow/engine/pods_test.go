@@ -21,7 +21,8 @@ func TestKubeProxyIsFoundOnProxyNode(t *testing.T) {
 	if _, err := f.kubeProxy(t.Context()); err == nil || !strings.Contains(err.Error(), "0 pods of kube-proxy on node n") {
 		t.Errorf("error %v of a node without kube-proxy", err)
 	}
-	if _, err := kube.CoreV1().Pods("kube-system").Create(t.Context(), pod("kube-proxy-1", "kube-proxy"), metav1.CreateOptions{}); err != nil {
+	if _, err := kube.CoreV1().Pods("kube-system").Create(t.Context(), pod("kube-proxy-1", "kube-proxy"),
+		metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	want := incluster.Container{Namespace: "kube-system", Pod: "kube-proxy-1", Name: "kube-proxy"}

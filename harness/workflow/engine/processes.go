@@ -103,7 +103,8 @@ func (w controllerInstance) process() int {
 	return w.number
 }
 
-func (s *processRuntime) controller(ctx context.Context, rec *recorder.Recorder, version string, w controllerInstance) (*argorollouts.Controller, error) {
+func (s *processRuntime) controller(ctx context.Context, rec *recorder.Recorder, version string,
+	w controllerInstance) (*argorollouts.Controller, error) {
 	r := s.run
 	host, err := s.host()
 	if err != nil {
@@ -150,7 +151,8 @@ func (s *processRuntime) controlPlane(ctx context.Context, fail context.CancelCa
 	all.fleet = fleet
 	pulse := newPushMonitor(r.engine.Clock)
 	return &controlPlane{proxies: all, pushMonitor: pulse, istiods: istio.NewProcessSet(istio.ProcessConfig{
-		Supervisor: host.Supervisor(), Ports: host.ReservePorts, Dir: host.LogDir(), Kubeconfig: r.cluster.Kubeconfig(), Clock: r.engine.Clock,
+		Supervisor: host.Supervisor(), Ports: host.ReservePorts, Dir: host.LogDir(), Kubeconfig: r.cluster.Kubeconfig(),
+		Clock: r.engine.Clock,
 		Binary: func(_ context.Context, version string) (string, error) {
 			part, err := r.istiodPart(version)
 			if err != nil {

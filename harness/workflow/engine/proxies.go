@@ -114,7 +114,8 @@ func (p *proxies) Grow(ctx context.Context, more int, over time.Duration) error 
 		return err
 	}
 	p.total += more
-	ctx, cancel := context.WithTimeoutCause(ctx, over+beginLimit, fmt.Errorf("not every one of %d more proxies began within %s", more, over+beginLimit))
+	ctx, cancel := context.WithTimeoutCause(ctx, over+beginLimit,
+		fmt.Errorf("not every one of %d more proxies began within %s", more, over+beginLimit))
 	defer cancel()
 	select {
 	case <-p.tracker.reached(p.total, 0):
@@ -289,7 +290,8 @@ func (f *fleetPods) start(ctx context.Context, args []string, w *trafficReader) 
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, scheduleLimit, fmt.Errorf("the pod of the proxies was not scheduled within %s", scheduleLimit))
+	ctx, cancel := context.WithTimeoutCause(ctx, scheduleLimit,
+		fmt.Errorf("the pod of the proxies was not scheduled within %s", scheduleLimit))
 	defer cancel()
 	if f.node, err = f.client.NodeOf(ctx, f.pods[0].pod); err != nil {
 		return nil, err
@@ -308,12 +310,14 @@ const scheduleLimit = time.Minute
 // kubeProxy finds the kube-proxy container on the proxies' node by kubeadm's names
 // (cmd/kubeadm/app/phases/addons/proxy/manifests.go:77, v1.37.2).
 func (f *fleetPods) kubeProxy(ctx context.Context) (incluster.Container, error) {
-	pods, err := f.client.Kube.CoreV1().Pods(metav1.NamespaceSystem).List(ctx, metav1.ListOptions{LabelSelector: "k8s-app=kube-proxy", FieldSelector: "spec.nodeName=" + f.node})
+	pods, err := f.client.Kube.CoreV1().Pods(metav1.NamespaceSystem).List(ctx,
+		metav1.ListOptions{LabelSelector: "k8s-app=kube-proxy", FieldSelector: "spec.nodeName=" + f.node})
 	if err != nil {
 		return incluster.Container{}, fmt.Errorf("finding kube-proxy: %w", err)
 	}
 	if n := len(pods.Items); n != 1 {
-		return incluster.Container{}, fmt.Errorf("%d pods of kube-proxy on node %s, expected the one that leads the proxies to istiod", n, f.node)
+		return incluster.Container{},
+			fmt.Errorf("%d pods of kube-proxy on node %s, expected the one that leads the proxies to istiod", n, f.node)
 	}
 	return incluster.Container{Namespace: metav1.NamespaceSystem, Pod: pods.Items[0].Name, Name: "kube-proxy"}, nil
 }
@@ -333,7 +337,8 @@ func (f *fleetPods) startPod(ctx context.Context, name string, args []string, w 
 // a full connection lifetime.
 func (f *fleetPods) grow(ctx context.Context, total, more int, over time.Duration) error {
 	name := fleetName + "-" + strconv.Itoa(len(f.pods))
-	args := append(f.args[:len(f.args):len(f.args)], "-client="+name, "-first="+strconv.Itoa(total), "-proxies="+strconv.Itoa(more), "-over="+over.String(), "-together=true")
+	args := append(f.args[:len(f.args):len(f.args)], "-client="+name, "-first="+strconv.Itoa(total),
+		"-proxies="+strconv.Itoa(more), "-over="+over.String(), "-together=true")
 	_, err := f.startPod(ctx, name, args, f.proxies.newReader(name))
 	return err
 }

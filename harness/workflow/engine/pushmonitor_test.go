@@ -31,7 +31,8 @@ func newFakeSamplers(t *testing.T) *fakeSamplers {
 }
 
 func (l *fakeSamplers) begins(ctx context.Context, replica string) {
-	l.next[replica] = l.watch(ctx, replica, recorder.Sampler{Sample: func(context.Context) ([]recording.Sample, error) { return l.out, l.err }})
+	l.next[replica] = l.watch(ctx, replica,
+		recorder.Sampler{Sample: func(context.Context) ([]recording.Sample, error) { return l.out, l.err }})
 }
 
 // at samples a replica at the given second, with the given error and series.

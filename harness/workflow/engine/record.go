@@ -102,7 +102,8 @@ func (r *run) resources() []recorder.Resource {
 	}
 	return append(out,
 		recorder.Resource{GVR: schema.GroupVersionResource{Version: "v1", Resource: "events"}, Namespace: everywhere},
-		recorder.Resource{GVR: schema.GroupVersionResource{Group: "coordination.k8s.io", Version: "v1", Resource: "leases"}, Namespace: everywhere},
+		recorder.Resource{GVR: schema.GroupVersionResource{Group: "coordination.k8s.io", Version: "v1", Resource: "leases"},
+			Namespace: everywhere},
 	)
 }
 
@@ -314,7 +315,8 @@ func (r *run) script(ctx context.Context, fail context.CancelCauseFunc, rec *rec
 
 // readiness starts controlling pod readiness. It returns nil if the cluster does not support that.
 // After canceling ctx, call stop to wait for it.
-func (r *run) readiness(ctx context.Context, fail context.CancelCauseFunc, c client.Client) (_ *driver.ReadinessController, stop func(), err error) {
+func (r *run) readiness(ctx context.Context, fail context.CancelCauseFunc,
+	c client.Client) (_ *driver.ReadinessController, stop func(), err error) {
 	if !r.on.Has(cluster.ScriptedReadiness) {
 		return nil, func() {}, nil
 	}

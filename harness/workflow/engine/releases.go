@@ -51,7 +51,8 @@ func (c *rolloutsUpgrader) begin(ctx context.Context, fail context.CancelCauseFu
 
 func (c *rolloutsUpgrader) start(ctx context.Context, version string) error {
 	c.started++
-	controller, err := c.runtime.controller(ctx, c.rec, version, controllerInstance{number: c.started, elects: c.runtime.run.usesLeaderElection()})
+	controller, err := c.runtime.controller(ctx, c.rec, version,
+		controllerInstance{number: c.started, elects: c.runtime.run.usesLeaderElection()})
 	if err != nil {
 		return err
 	}

@@ -127,7 +127,8 @@ func wantFacts(t *testing.T, all []recording.Record) {
 	}
 	for _, want := range []string{
 		// No DestinationRule exists with routing by Services.
-		"object rollouts.argoproj.io", "object replicasets.apps", "object pods", "object services", "object endpointslices.discovery.k8s.io",
+		"object rollouts.argoproj.io", "object replicasets.apps", "object pods", "object services",
+		"object endpointslices.discovery.k8s.io",
 		"object virtualservices.networking.istio.io", "object events", "object leases.coordination.k8s.io",
 		"sample rollout", "sample workqueue", "log argo-rollouts", "call create", "call patch",
 	} {
@@ -135,7 +136,8 @@ func wantFacts(t *testing.T, all []recording.Record) {
 			t.Errorf("no fact %q among %v", want, seen)
 		}
 	}
-	for _, step := range []string{rollouts.TitleDeploy, rollouts.TitleUpgrade, rollouts.TitleOldGone, rollouts.TitleRollback, rollouts.TitleRamp, rollouts.TitleSettle, runner.StepQuiet} {
+	for _, step := range []string{rollouts.TitleDeploy, rollouts.TitleUpgrade, rollouts.TitleOldGone,
+		rollouts.TitleRollback, rollouts.TitleRamp, rollouts.TitleSettle, runner.StepQuiet} {
 		if seen["begin "+step] != 1 || seen["end "+step] != 1 {
 			t.Errorf("step %q: begun %d times, ended %d times", step, seen["begin "+step], seen["end "+step])
 		}
@@ -307,9 +309,11 @@ func TestComponentCrashMakesRunInvalid(t *testing.T) {
 		reasons             []string
 		tier                tier.Tier
 	}{
-		{"the controller during the ramp", "argo-rollouts", rollouts.TitleRamp, []string{"argo-rollouts", "signal: killed", "its log logs/argo-rollouts.log ends", `"level":"info"`}, tier.Wide},
+		{"the controller during the ramp", "argo-rollouts", rollouts.TitleRamp,
+			[]string{"argo-rollouts", "signal: killed", "its log logs/argo-rollouts.log ends", `"level":"info"`}, tier.Wide},
 		{"etcd during the first deployment", "etcd", rollouts.TitleDeploy, []string{"cluster", "etcd", "signal: killed"}, tier.Long},
-		{"kube-controller-manager during the upgrade", "kube-controller-manager", rollouts.TitleUpgrade, []string{"cluster", "kube-controller-manager", "signal: killed"}, tier.Wide},
+		{"kube-controller-manager during the upgrade", "kube-controller-manager", rollouts.TitleUpgrade,
+			[]string{"cluster", "kube-controller-manager", "signal: killed"}, tier.Wide},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -339,9 +343,10 @@ func TestRunWithAPIServerRestart(t *testing.T) {
 	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	r := newRig(t, "replicas=4", "ramp=700ms")
-	restart := engine.Disturbance{Name: "restart the API server", Step: rollouts.TitleRamp, Do: func(ctx context.Context, c cluster.Cluster) error {
-		return c.(cluster.ComponentRestarter).RestartComponent(ctx, cluster.APIServer)
-	}}
+	restart := engine.Disturbance{Name: "restart the API server", Step: rollouts.TitleRamp,
+		Do: func(ctx context.Context, c cluster.Cluster) error {
+			return c.(cluster.ComponentRestarter).RestartComponent(ctx, cluster.APIServer)
+		}}
 	r.Disturbances = []engine.Disturbance{restart}
 	out := r.judged()
 	v := out.Run.Verdict
@@ -371,7 +376,8 @@ func TestRunWhoseDisturbanceHasNoStep(t *testing.T) {
 	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	r := newRigOf(t, "rolling-update", "replicas=1", "startup=0s", "quiet=1s")
-	r.Disturbances = []engine.Disturbance{{Name: "restart", Step: "no such step", Do: func(context.Context, cluster.Cluster) error { return nil }}}
+	r.Disturbances = []engine.Disturbance{{Name: "restart", Step: "no such step",
+		Do: func(context.Context, cluster.Cluster) error { return nil }}}
 	v := r.judged().Run.Verdict
 	if v.Outcome != judge.Invalid || !strings.Contains(strings.Join(v.Reasons, "\n"), "no such step") {
 		t.Errorf("%s: %v", v.Outcome, v.Reasons)
@@ -402,7 +408,8 @@ func TestRunThatIsAborted(t *testing.T) {
 				t.Error("an aborted run has a verdict")
 			}
 			run, err := engine.Judge(out.Dir, engine.PredictFromHeader)
-			if err != nil || run.Verdict.Outcome != judge.Invalid || !strings.Contains(strings.Join(run.Verdict.Reasons, "\n"), stopped.Error()) {
+			if err != nil || run.Verdict.Outcome != judge.Invalid ||
+				!strings.Contains(strings.Join(run.Verdict.Reasons, "\n"), stopped.Error()) {
 				t.Errorf("judged later: %s %v, %v", run.Verdict.Outcome, run.Verdict.Reasons, err)
 			}
 		})

@@ -23,10 +23,11 @@ func TestRunWithControllerManagerRestart(t *testing.T) {
 	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	r := newRigOf(t, "rolling-update", "replicas=10", "readiness=one-by-one", "startup=300ms", "quiet=1s")
-	restart := engine.Disturbance{Name: "restart the controller manager", Step: workload.StepSettle, Do: func(ctx context.Context, c cluster.Cluster) error {
-		time.Sleep(time.Second) // restart halfway through the update
-		return c.(cluster.ComponentRestarter).RestartComponent(ctx, cluster.ControllerManager)
-	}}
+	restart := engine.Disturbance{Name: "restart the controller manager", Step: workload.StepSettle,
+		Do: func(ctx context.Context, c cluster.Cluster) error {
+			time.Sleep(time.Second) // restart halfway through the update
+			return c.(cluster.ComponentRestarter).RestartComponent(ctx, cluster.ControllerManager)
+		}}
 	r.Disturbances = []engine.Disturbance{restart}
 	run := r.judged().Run
 	if run.Verdict.Outcome != judge.Pass {
@@ -45,14 +46,15 @@ func TestRunWithStoppedControllerManager(t *testing.T) {
 	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	r := newRigOf(t, "rolling-update", "replicas=2", "startup=0s", "quiet=1s")
-	away := engine.Disturbance{Name: "no controller manager", Step: workload.StepUpdate, Do: func(ctx context.Context, c cluster.Cluster) error {
-		restarter := c.(cluster.ComponentRestarter)
-		if err := restarter.StopComponent(ctx, cluster.ControllerManager); err != nil {
-			return err
-		}
-		time.Sleep(2 * time.Second) // the length of the outage
-		return restarter.StartComponent(ctx, cluster.ControllerManager)
-	}}
+	away := engine.Disturbance{Name: "no controller manager", Step: workload.StepUpdate,
+		Do: func(ctx context.Context, c cluster.Cluster) error {
+			restarter := c.(cluster.ComponentRestarter)
+			if err := restarter.StopComponent(ctx, cluster.ControllerManager); err != nil {
+				return err
+			}
+			time.Sleep(2 * time.Second) // the length of the outage
+			return restarter.StartComponent(ctx, cluster.ControllerManager)
+		}}
 	r.Disturbances = []engine.Disturbance{away}
 	run := r.judged().Run
 	if run.Verdict.Outcome != judge.Pass {

@@ -70,7 +70,8 @@ func (s *trafficSender) Stop(ctx context.Context) error {
 // podOf returns the load generator pod for load.
 func (s *trafficSender) podOf(load driver.TrafficConfig) *corev1.Pod {
 	host := fmt.Sprintf("%s.%s.svc.cluster.local:%d", load.Service, s.run.namespace, load.Port)
-	args := []string{"load", "--client=" + load.Client, "--transport=" + load.Client, fmt.Sprintf("--rate=%d", load.Rate), "--timeout=" + load.Timeout.String()}
+	args := []string{"load", "--client=" + load.Client, "--transport=" + load.Client, fmt.Sprintf("--rate=%d", load.Rate),
+		"--timeout=" + load.Timeout.String()}
 	if load.Client == driver.GRPCClient {
 		args = append(args, "--target="+host, "--istiod="+istio.XDSAddress(istio.Namespace))
 	} else {
@@ -91,7 +92,8 @@ func (r *run) clientPod(name, container, image string, args []string) *corev1.Po
 				Resources: corev1.ResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("400m")}},
 				Name:      container, Image: image, ImagePullPolicy: corev1.PullNever, Args: args,
 				Env: []corev1.EnvVar{
-					driver.EnvFromField("POD_NAME", "metadata.name"), driver.EnvFromField("POD_NAMESPACE", "metadata.namespace"), driver.EnvFromField("POD_IP", "status.podIP"),
+					driver.EnvFromField("POD_NAME", "metadata.name"), driver.EnvFromField("POD_NAMESPACE", "metadata.namespace"),
+					driver.EnvFromField("POD_IP", "status.podIP"),
 				},
 			}},
 		},

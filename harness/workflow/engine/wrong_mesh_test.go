@@ -107,10 +107,12 @@ func TestMisconfiguredMeshBreaksRelatedClaims(t *testing.T) {
 		broken, held []string
 	}{
 		// No connection expires, so none moves to a new replica.
-		"istiod was not given an age": {dropConnectionAge, "15s", []string{"lives", "spread", "reconnects"}, []string{"steady-spread", "steady-rate", "all-back"}},
+		"istiod was not given an age": {dropConnectionAge, "15s", []string{"lives", "spread", "reconnects"},
+			[]string{"steady-spread", "steady-rate", "all-back"}},
 		// Connections expire normally but all go to one replica. Evicting it disconnects twice as
 		// many proxies as the model predicts.
-		"proxies stick to one replica": {pinProxies, "12s", []string{"steady-spread", "spread", "reconnects"}, []string{"lives", "steady-rate", "all-back"}},
+		"proxies stick to one replica": {pinProxies, "12s", []string{"steady-spread", "spread", "reconnects"},
+			[]string{"lives", "steady-rate", "all-back"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRigOf(t, "istiod-mass-eviction", "replicas=4", "connections=80", "evict=2", "how=kill", "requestLimit=1000",
@@ -122,7 +124,8 @@ func TestMisconfiguredMeshBreaksRelatedClaims(t *testing.T) {
 				t.Logf("%-14s %-12s %s %s", claim.ID, claim.Status, claim.Observed, claim.Why)
 				status[claim.ID] = claim.Status
 			}
-			if out.Run.Verdict.Outcome == judge.Undecided || slices.ContainsFunc(out.Run.Verdict.Claims, func(c judge.ClaimResult) bool { return c.Status == judge.Inconclusive }) {
+			if out.Run.Verdict.Outcome == judge.Undecided ||
+				slices.ContainsFunc(out.Run.Verdict.Claims, func(c judge.ClaimResult) bool { return c.Status == judge.Inconclusive }) {
 				t.Skipf("this machine was too busy to tell: %s", out.Run.Verdict.Reasons[0])
 			}
 			for _, id := range c.broken {

@@ -29,7 +29,8 @@ type expectedRun struct {
 func newCollector(x *Executor, left []campaign.PendingRun) *collector {
 	in := &collector{owner: x}
 	for _, l := range left {
-		in.expected = append(in.expected, &expectedRun{Result: suite.Result{Cell: l.Cell, Repetition: l.Repetition, Err: exit.ErrRunMissing}})
+		in.expected = append(in.expected,
+			&expectedRun{Result: suite.Result{Cell: l.Cell, Repetition: l.Repetition, Err: exit.ErrRunMissing}})
 	}
 	return in
 }

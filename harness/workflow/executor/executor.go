@@ -261,7 +261,8 @@ func (x *Executor) printResumeHint(results []suite.Result) {
 	if x.campaign.Gate != nil {
 		verb = "gate"
 	}
-	fmt.Fprintf(x.Err, "reckon: %d of %d runs are left: `reckon %s --resume %s%s` goes on\n", left, x.campaign.RunCount(), verb, x.campaign.ID, in)
+	fmt.Fprintf(x.Err, "reckon: %d of %d runs are left: `reckon %s --resume %s%s` goes on\n", left,
+		x.campaign.RunCount(), verb, x.campaign.ID, in)
 }
 
 // suiteOptions returns the Ginkgo options without the cell filters.

@@ -29,7 +29,8 @@ func TestRemainingSuite(t *testing.T) {
 	t.Parallel()
 	p := threeCellPlan()
 	x := &Executor{}
-	s := x.remainingSuite(p, []campaign.PendingRun{{Cell: p.Cells[0], Repetition: 2}, {Cell: p.Cells[2], Repetition: 1, Again: "it was interrupted"}, {Cell: p.Cells[2], Repetition: 3}})
+	s := x.remainingSuite(p, []campaign.PendingRun{{Cell: p.Cells[0], Repetition: 2},
+		{Cell: p.Cells[2], Repetition: 1, Again: "it was interrupted"}, {Cell: p.Cells[2], Repetition: 3}})
 	var got []string
 	for _, c := range s.Plan.Cells {
 		got = append(got, fmt.Sprint(c.Name, c.Repeat, s.Repetitions(c)))
@@ -44,7 +45,8 @@ func TestRemainingSuite(t *testing.T) {
 
 // newResult returns the result of a run of the current command.
 func newResult(cell string, repetition int, o judge.Outcome, err error) suite.Result {
-	return suite.Result{Cell: plan.Cell{Name: cell}, Repetition: repetition, Err: err, Outcome: &engine.RunResult{Run: report.RunData{Verdict: judge.Verdict{Outcome: o}}}}
+	return suite.Result{Cell: plan.Cell{Name: cell}, Repetition: repetition, Err: err,
+		Outcome: &engine.RunResult{Run: report.RunData{Verdict: judge.Verdict{Outcome: o}}}}
 }
 
 func TestACampaignIsReportedInTheOrderOfItsPlan(t *testing.T) {
@@ -57,7 +59,8 @@ func TestACampaignIsReportedInTheOrderOfItsPlan(t *testing.T) {
 		x.done = append(x.done, campaign.CompletedRun{Cell: plan.Cell{Name: r.cell}, Repetition: r.repetition, Dir: "earlier"})
 	}
 	var got []string
-	for _, r := range x.withEarlierRuns([]suite.Result{newResult("a", 2, judge.Pass, nil), newResult("c", 1, judge.Pass, nil), newResult("c", 2, judge.Fail, nil), newResult("c", 3, "", errors.New("no"))}) {
+	for _, r := range x.withEarlierRuns([]suite.Result{newResult("a", 2, judge.Pass, nil), newResult("c", 1, judge.Pass, nil),
+		newResult("c", 2, judge.Fail, nil), newResult("c", 3, "", errors.New("no"))}) {
 		mark := ""
 		if r.Outcome.Dir == "earlier" {
 			mark = "'"
@@ -80,7 +83,8 @@ func TestPrintResumeHint(t *testing.T) {
 		return out
 	}
 	mixed := all(judge.Pass, nil)
-	mixed[0], mixed[4], mixed[8] = newResult("a", 1, judge.Fail, nil), newResult("b", 2, judge.Invalid, nil), newResult("c", 3, "", &engine.AbortError{Cause: context.Canceled})
+	mixed[0], mixed[4], mixed[8] = newResult("a", 1, judge.Fail, nil), newResult("b", 2, judge.Invalid, nil),
+		newResult("c", 3, "", &engine.AbortError{Cause: context.Canceled})
 	for name, c := range map[string]struct {
 		results   []suite.Result
 		directory string
@@ -95,7 +99,8 @@ func TestPrintResumeHint(t *testing.T) {
 			t.Parallel()
 			var stderr strings.Builder
 			x := &Executor{Err: &stderr, flags: Options{Results: c.directory},
-				campaign: &campaign.Campaign{Manifest: campaign.Manifest{ID: "x", Plan: threeCellPlan(), SelectedCells: []string{"a", "b", "c"}}}}
+				campaign: &campaign.Campaign{Manifest: campaign.Manifest{ID: "x", Plan: threeCellPlan(),
+					SelectedCells: []string{"a", "b", "c"}}}}
 			x.printResumeHint(c.results)
 			if stderr.String() != c.want {
 				t.Errorf("%q, want %q", stderr.String(), c.want)

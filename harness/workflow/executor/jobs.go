@@ -84,7 +84,8 @@ func (x *Executor) runInJob(ctx context.Context, access *trust.Access, left []ca
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	found, err := j.Start(ctx, job.WorkOrder{ReckonVersion: x.campaign.ReckonVersion, Parallel: x.runsPerPod(), Shards: shards}, x.flags.Keep)
+	found, err := j.Start(ctx, job.WorkOrder{ReckonVersion: x.campaign.ReckonVersion, Parallel: x.runsPerPod(), Shards: shards},
+		x.flags.Keep)
 	if err != nil {
 		return &exit.Error{Code: exit.Invalid, Err: err}
 	}

@@ -41,7 +41,9 @@ func (x *Executor) Merge(ctx context.Context, pieces []campaign.MergeInput, lack
 func (x *Executor) missingRuns() []suite.Result {
 	var out []suite.Result
 	for _, l := range x.campaign.AllRuns() {
-		if !slices.ContainsFunc(x.done, func(r campaign.CompletedRun) bool { return r.Cell.Name == l.Cell.Name && r.Repetition == l.Repetition }) {
+		if !slices.ContainsFunc(x.done, func(r campaign.CompletedRun) bool {
+			return r.Cell.Name == l.Cell.Name && r.Repetition == l.Repetition
+		}) {
 			out = append(out, suite.Result{Cell: l.Cell, Repetition: l.Repetition, Err: exit.ErrRunMissing})
 		}
 	}

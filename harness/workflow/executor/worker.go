@@ -18,7 +18,8 @@ import (
 
 // RunShard runs one shard inside a Job's pod and writes the recordings to log as frames. It retries
 // each invalid run once. newEngine creates the engine for each attempt.
-func RunShard(ctx context.Context, log io.Writer, left []campaign.PendingRun, parallel int, newEngine func(results string) (*engine.Engine, error)) error {
+func RunShard(ctx context.Context, log io.Writer, left []campaign.PendingRun, parallel int,
+	newEngine func(results string) (*engine.Engine, error)) error {
 	results, err := os.MkdirTemp("", "results")
 	if err != nil {
 		return &exit.Error{Code: exit.Invalid, Err: err}

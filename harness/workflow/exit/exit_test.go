@@ -67,16 +67,17 @@ func TestForResult(t *testing.T) {
 		result suite.Result
 		want   int
 	}{
-		"pass":                        {suite.Result{Outcome: outcome(judge.Pass, nil)}, Pass},
-		"fail":                        {suite.Result{Outcome: outcome(judge.Fail, nil)}, Fail},
-		"inconclusive":                {suite.Result{Outcome: outcome(judge.Undecided, nil)}, Inconclusive},
-		"invalid":                     {suite.Result{Outcome: outcome(judge.Invalid, nil)}, Invalid},
-		"an error":                    {suite.Result{Err: errors.New("no cluster")}, Invalid},
-		"interrupted":                 {suite.Result{Err: fmt.Errorf("step: %w", context.Canceled)}, Aborted},
-		"pass, but not cleaned up":    {suite.Result{Outcome: outcome(judge.Pass, left)}, Cleanup},
-		"error while cleaning up":     {suite.Result{Err: fmt.Errorf("down: %w", left)}, Cleanup},
-		"aborted, and not cleaned up": {suite.Result{Outcome: outcome("", left), Err: &engine.AbortError{Cause: context.Canceled}}, Cleanup},
-		"an outcome nobody knows of":  {suite.Result{Outcome: outcome("perhaps", nil)}, Invalid},
+		"pass":                     {suite.Result{Outcome: outcome(judge.Pass, nil)}, Pass},
+		"fail":                     {suite.Result{Outcome: outcome(judge.Fail, nil)}, Fail},
+		"inconclusive":             {suite.Result{Outcome: outcome(judge.Undecided, nil)}, Inconclusive},
+		"invalid":                  {suite.Result{Outcome: outcome(judge.Invalid, nil)}, Invalid},
+		"an error":                 {suite.Result{Err: errors.New("no cluster")}, Invalid},
+		"interrupted":              {suite.Result{Err: fmt.Errorf("step: %w", context.Canceled)}, Aborted},
+		"pass, but not cleaned up": {suite.Result{Outcome: outcome(judge.Pass, left)}, Cleanup},
+		"error while cleaning up":  {suite.Result{Err: fmt.Errorf("down: %w", left)}, Cleanup},
+		"aborted, and not cleaned up": {suite.Result{Outcome: outcome("", left), Err: &engine.AbortError{Cause: context.Canceled}},
+			Cleanup},
+		"an outcome nobody knows of": {suite.Result{Outcome: outcome("perhaps", nil)}, Invalid},
 	} {
 		if got := Worst(ForResult(c.result)); got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)

@@ -47,13 +47,15 @@ func (t table) checkAggregates() (notes []string, err error) {
 		case isSum && certain:
 			return nil, fmt.Errorf("%q is the sum of the other series, so it is not a pod: remove it, or name it Total", pod)
 		case isSum:
-			notes = append(notes, fmt.Sprintf("%q is counted as a pod, but always equals the sum of the others: remove it if it is a total", pod))
+			notes = append(notes, fmt.Sprintf("%q is counted as a pod, but always equals the sum of the others: remove it if it is a total",
+				pod))
 		case isMean && certain:
 			means = append(means, pod)
 		}
 	}
 	if len(means) == 1 { // in a perfectly even fleet, every pod equals the mean
-		notes = append(notes, fmt.Sprintf("%q is counted as a pod, but always equals the mean of the others: remove it if it is an average", means[0]))
+		notes = append(notes, fmt.Sprintf("%q is counted as a pod, but always equals the mean of the others: remove it if it is an average",
+			means[0]))
 	}
 	return notes, nil
 }

@@ -88,10 +88,11 @@ func TestGaugeExports(t *testing.T) {
 		"only such points":    {text: "Time;a;b\n1;1.000;2.000\n16;1.000;2.000", err: `a:2: "1.000" of a is ambiguous`},
 		"no header":           {text: plain[strings.Index(plain, "\n"):], err: `the file starts with "2026-03-01 14:00:00,`},
 
-		"JSON data":             {text: gaugeData("", nil)},
-		"JSON total":            {text: gaugeData(`"pod":"total"`, sumAt), note: `"total" is not a pod`},
-		"JSON unnamed sum":      {text: gaugeData(`"pod":"mesh"`, sumAt), err: `"mesh" is the sum of the other series`},
-		"JSON of two servers":   {text: gaugeData(`"pod":"istiod-1","prometheus_replica":"b"`, zero), err: `series 4 (istiod-1): pod "istiod-1" has two values`},
+		"JSON data":        {text: gaugeData("", nil)},
+		"JSON total":       {text: gaugeData(`"pod":"total"`, sumAt), note: `"total" is not a pod`},
+		"JSON unnamed sum": {text: gaugeData(`"pod":"mesh"`, sumAt), err: `"mesh" is the sum of the other series`},
+		"JSON of two servers": {text: gaugeData(`"pod":"istiod-1","prometheus_replica":"b"`, zero),
+			err: `series 4 (istiod-1): pod "istiod-1" has two values`},
 		"JSON proxy versions":   {text: gaugeData(`"pod":"istiod-1","version":"1.28"`, zero)},
 		"JSON thousands point":  {text: strings.Replace(gaugeData("", nil), `"1000"`, `"1.000"`, 1), err: "is ambiguous"},
 		"JSON without a series": {text: `{"status":"success","data":{"result":[]}}`, err: "has no series"},
@@ -106,7 +107,8 @@ func TestGaugeExports(t *testing.T) {
 				return
 			}
 			notes := strings.Join(got.Notes, "\n")
-			if err != nil || len(got.Replicas) != 3 || len(got.SampleTimes) != 10 || got.Step != time.Minute || got.First != sumAt(0) || got.Last != sumAt(9) {
+			if err != nil || len(got.Replicas) != 3 || len(got.SampleTimes) != 10 || got.Step != time.Minute ||
+				got.First != sumAt(0) || got.Last != sumAt(9) {
 				t.Errorf("got %+v, %v", got, err)
 			}
 			if !strings.Contains(notes, c.note) || c.note == "" && notes != "" {
@@ -126,7 +128,8 @@ func TestDoubtfulSeriesStayPods(t *testing.T) {
 		"Time,max-1,sumo,all-2\n1,10,20,40\n2,11,21,41":              "",
 	} {
 		got, err := readFleet(text)
-		if notes := strings.Join(got.Notes, "\n"); err != nil || len(got.Replicas) != 3 || !strings.Contains(notes, want) || want == "" && notes != "" {
+		if notes := strings.Join(got.Notes, "\n"); err != nil || len(got.Replicas) != 3 || !strings.Contains(notes, want) ||
+			want == "" && notes != "" {
 			t.Errorf("%q: got %+v, %v", text, got, err)
 		}
 	}
@@ -198,12 +201,14 @@ func TestLogExports(t *testing.T) {
 		}), "\n"),
 		"CSV of lines": table(entries(func(e object, line string) object { return object{"Time": e["time"], "Line": line} })),
 		"CSV of fields": table(entries(func(e object, _ string) object {
-			return object{"timestamp": e["time"], "jsonPayload.msg": e["msg"], "jsonPayload.namespace": e["namespace"], "jsonPayload.rollout": e["rollout"], "resource.namespace": "other"}
+			return object{"timestamp": e["time"], "jsonPayload.msg": e["msg"], "jsonPayload.namespace": e["namespace"],
+				"jsonPayload.rollout": e["rollout"], "resource.namespace": "other"}
 		})),
 		"CR alone":             strings.Join(raw, "\r"),
 		"leader, then standby": "[pod/a/c] " + strings.Join(raw, "\n[pod/a/c] ") + "\n" + standby,
 	} {
-		if got, _, err := importer.Import(files(text), opts, ""); err != nil || string(got.Params) != string(want.Params) || got.Cell != want.Cell {
+		if got, _, err := importer.Import(files(text), opts, ""); err != nil || string(got.Params) != string(want.Params) ||
+			got.Cell != want.Cell {
 			t.Errorf("%s: got %s %.200s, %v; want %s %.200s", name, got.Cell, got.Params, err, want.Cell, want.Params)
 		}
 	}

@@ -36,13 +36,16 @@ func readGauges(files []File, opts Options) (parsedInput, error) {
 	times, pods := all.completeTimes()
 	switch {
 	case pods == 1:
-		return parsedInput{}, fmt.Errorf("%s has one series, expected one a pod: Grafana exports all with \"Series joined by time\"", names(files))
+		return parsedInput{}, fmt.Errorf("%s has one series, expected one a pod: Grafana exports all with \"Series joined by time\"",
+			names(files))
 	case len(times) < 2:
-		return parsedInput{}, fmt.Errorf("%s has fewer than two readings with connections, expected sum by (pod) (pilot_xds) over a range of time", names(files))
+		return parsedInput{}, fmt.Errorf("%s has fewer than two readings with connections, expected sum by (pod) (pilot_xds) over a range of time",
+			names(files))
 	case time.UnixMilli(times[len(times)-1]).Sub(time.UnixMilli(times[0])) > maxTimeSpan:
 		return parsedInput{}, fmt.Errorf("%s covers more than a day, expected the hours around what happened", names(files))
 	}
-	g := gauges{GaugeData: imported.GaugeData{ConnectionAge: scenario.Duration(opts.ConnectionAge), RequestLimit: opts.RequestLimit, Notes: append(notes, suspects...)}}
+	g := gauges{GaugeData: imported.GaugeData{ConnectionAge: scenario.Duration(opts.ConnectionAge),
+		RequestLimit: opts.RequestLimit, Notes: append(notes, suspects...)}}
 	var steps []time.Duration
 	for i, at := range times {
 		g.read(time.Duration(at-times[0])*time.Millisecond, all[at])
@@ -56,7 +59,8 @@ func readGauges(files []File, opts Options) (parsedInput, error) {
 	if n := len(all) - len(times); n > 0 {
 		limits += fmt.Sprintf("; %d readings that lack a pod or have no connection are left out", n)
 	}
-	return parsedInput{scenario: imported.GaugesScenario{}, params: g.GaugeData, about: "istiod", limits: limits, base: time.UnixMilli(times[0]), write: g.facts.write}, nil
+	return parsedInput{scenario: imported.GaugesScenario{}, params: g.GaugeData, about: "istiod", limits: limits,
+		base: time.UnixMilli(times[0]), write: g.facts.write}, nil
 }
 
 // completeTimes returns the times that have connections and no gap in any pod's series, and the
@@ -116,7 +120,8 @@ func (g *gauges) read(at time.Duration, row map[string]int) {
 		}
 		g.facts = append(g.facts, sample(at, series.ConnectionsToName(pod), float64(row[pod])))
 	}
-	g.facts = append(g.facts, sample(at, series.CoVName, 100*cov), sample(at, series.MaxOverMeanName, hottest), sample(at, series.ConnectedName, float64(g.Last)))
+	g.facts = append(g.facts, sample(at, series.CoVName, 100*cov), sample(at, series.MaxOverMeanName, hottest),
+		sample(at, series.ConnectedName, float64(g.Last)))
 	g.before = row
 }
 

@@ -106,7 +106,8 @@ func KindOf(files []File) (Kind, error) {
 		case f.empty():
 			continue
 		case kind == "":
-			return "", fmt.Errorf("%s: expected the log of Argo Rollouts, `kubectl get -w -o json`, a range query of Prometheus, or CSV with a header row, a time column and one column for each pod; the file starts with %s", f.Name, f.firstLine())
+			return "", fmt.Errorf("%s: expected the log of Argo Rollouts, `kubectl get -w -o json`, a range query of Prometheus, or CSV with a header row, a time column and one column for each pod; the file starts with %s",
+				f.Name, f.firstLine())
 		case out != "" && kind != out:
 			return "", fmt.Errorf("%s is %s, and %s %s: import them one after the other", files[0].Name, out, f.Name, kind)
 		}
@@ -150,16 +151,19 @@ func Import(files []File, opts Options, reckon string) (recording.Header, []byte
 		return recording.Header{}, nil, err
 	}
 	h := recording.Header{
-		RunID: DrillName + "-" + a.base.UTC().Format("20060102T150405Z"), Drill: DrillName, Cell: fmt.Sprintf("%s[%s]", DrillName, a.about), Repetition: 1,
+		RunID: DrillName + "-" + a.base.UTC().Format("20060102T150405Z"), Drill: DrillName,
+		Cell: fmt.Sprintf("%s[%s]", DrillName, a.about), Repetition: 1,
 		Scenario: a.scenario.Name(), Gate: map[string]string{"claims": "fail", "guards": "report"}, Base: a.base.UTC(), Reckon: reckon,
 		Components: []recording.Component{},
 		Cluster: recording.Cluster{
-			Provider: cluster.Existing.Name, Capabilities: []string{string(cluster.ObserveOnly)}, Fidelity: fmt.Sprintf("imported from %s: %s", kind, a.limits),
-			Facts: map[string]string{"files": names(files)},
+			Provider: cluster.Existing.Name, Capabilities: []string{string(cluster.ObserveOnly)},
+			Fidelity: fmt.Sprintf("imported from %s: %s", kind, a.limits),
+			Facts:    map[string]string{"files": names(files)},
 		},
 	}
 	if a.version != "" {
-		h.Components = append(h.Components, recording.Component{Name: scenario.ArgoRollouts, Version: a.version, Source: cluster.Existing.Name})
+		h.Components = append(h.Components,
+			recording.Component{Name: scenario.ArgoRollouts, Version: a.version, Source: cluster.Existing.Name})
 	}
 	if h.Params, err = json.Marshal(a.params); err != nil {
 		return h, nil, err
@@ -220,11 +224,14 @@ func names(files []File) string {
 // any.
 func choose(files []File, all []string, name string) (string, error) {
 	all = slices.Compact(slices.Sorted(slices.Values(all)))
-	meant := slices.DeleteFunc(slices.Clone(all), func(one string) bool { return name != "" && one != name && !strings.HasSuffix(one, "/"+name) })
+	meant := slices.DeleteFunc(slices.Clone(all), func(one string) bool {
+		return name != "" && one != name && !strings.HasSuffix(one, "/"+name)
+	})
 	some := func(of []string) string { return strings.Join(of[:min(len(of), 10)], ", ") }
 	switch len(meant) {
 	case 0:
-		return "", fmt.Errorf("%s: nothing happens to a Rollout %s%s; --name takes %s", names(files), name, suggest.Hint(name, all), some(all))
+		return "", fmt.Errorf("%s: nothing happens to a Rollout %s%s; --name takes %s", names(files), name,
+			suggest.Hint(name, all), some(all))
 	case 1:
 		return meant[0], nil
 	}

@@ -109,7 +109,8 @@ func exported(r report.RunData, phase time.Duration) (csv, matrix string) {
 		for _, replica := range r.Set.Mesh.Replicas {
 			if csv += ","; slices.ContainsFunc(replica.Ready, func(in series.Interval) bool { return in.Contains(at) }) {
 				p, _ := must(r.Set.Get(series.ConnectionsToName(replica.Name))).At(at)
-				csv, values[replica.Name] = csv+p.Value.String(), append(values[replica.Name], [2]any{float64(millis) / 1000, p.Value.String()})
+				csv, values[replica.Name] = csv+p.Value.String(),
+					append(values[replica.Name], [2]any{float64(millis) / 1000, p.Value.String()})
 			}
 		}
 	}
@@ -167,15 +168,18 @@ func TestGaugeVerdicts(t *testing.T) {
 		age  time.Duration
 		want are
 	}{
-		"the incident":         {csv, time.Minute, are{"spread": judge.Held, hottest: judge.Broken}},
-		"with another age":     {csv, 30 * time.Minute, are{"spread": judge.Broken, hottest: judge.Broken}},
-		"with no age":          {csv, 0, are{hottest: judge.Broken}},
-		"even":                 {constantGauges("100,104,95"), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
-		"for Excel":            {"sep=;\r\n" + strings.ReplaceAll(constantGauges("100,104,95"), ",", ";"), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
-		"a scrape that failed": {strings.Replace(constantGauges("100,104,95"), "30:00,100", "30:00,", 1), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
-		"with a total":         {strings.Replace(constantGauges("100,104,204"), ",c", ",Total", 1), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
-		"an hour that lacks":   {strings.ReplaceAll(constantGauges("100,104,95"), "14:5", "15:5"), time.Hour, are{}},
-		"proxies that stick":   {constantGauges("280,10,10"), 15 * time.Minute, are{"even-again": judge.Broken, hottest: judge.Broken}},
+		"the incident":     {csv, time.Minute, are{"spread": judge.Held, hottest: judge.Broken}},
+		"with another age": {csv, 30 * time.Minute, are{"spread": judge.Broken, hottest: judge.Broken}},
+		"with no age":      {csv, 0, are{hottest: judge.Broken}},
+		"even":             {constantGauges("100,104,95"), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
+		"for Excel": {"sep=;\r\n" + strings.ReplaceAll(constantGauges("100,104,95"), ",", ";"),
+			15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
+		"a scrape that failed": {strings.Replace(constantGauges("100,104,95"), "30:00,100", "30:00,", 1),
+			15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
+		"with a total": {strings.Replace(constantGauges("100,104,204"), ",c", ",Total", 1), 15 * time.Minute,
+			are{"spread": judge.Held, "even-again": judge.Held}},
+		"an hour that lacks": {strings.ReplaceAll(constantGauges("100,104,95"), "14:5", "15:5"), time.Hour, are{}},
+		"proxies that stick": {constantGauges("280,10,10"), 15 * time.Minute, are{"even-again": judge.Broken, hottest: judge.Broken}},
 	} {
 		if v := imported(t, importer.Options{ConnectionAge: c.age}, c.text); !maps.Equal(statuses(v), c.want) {
 			t.Errorf("%s: %v, want %v: %v", name, statuses(v), c.want, v.Reasons)
@@ -202,8 +206,10 @@ func TestALogGivesTheWeightsOfItsRollback(t *testing.T) {
 	eachRun(t, func(t *testing.T, dir string, own report.RunData) {
 		lines, opts := logOf(t, dir)
 		v := imported(t, opts, strings.Join(lines, "\n"))
-		if v.Outcome != judge.Pass || weights(v) != weights(own.Verdict) || statuses(v)["guard overload"] != statuses(own.Verdict)["guard overload"] {
-			t.Errorf("%s with %q and %v, and the recording has %q: %v %v", v.Outcome, weights(v), statuses(v), weights(own.Verdict), v.Reasons, v.Notes)
+		if v.Outcome != judge.Pass || weights(v) != weights(own.Verdict) ||
+			statuses(v)["guard overload"] != statuses(own.Verdict)["guard overload"] {
+			t.Errorf("%s with %q and %v, and the recording has %q: %v %v", v.Outcome, weights(v), statuses(v),
+				weights(own.Verdict), v.Reasons, v.Notes)
 		}
 	}, "rollback-versions/rollback-window-argo*")
 }
@@ -213,7 +219,8 @@ func TestLogsOfPassingRunsDoNotFail(t *testing.T) {
 	eachRun(t, func(t *testing.T, dir string, own report.RunData) {
 		lines, opts := logOf(t, dir)
 		v := imported(t, opts, strings.Join(lines, "\n"))
-		if v.Outcome == judge.Fail || statuses(v)["guard overload"] == judge.Broken && statuses(own.Verdict)["guard overload"] == judge.Held {
+		if v.Outcome == judge.Fail ||
+			statuses(v)["guard overload"] == judge.Broken && statuses(own.Verdict)["guard overload"] == judge.Held {
 			t.Error(statuses(v), v.Reasons, v.Notes)
 		}
 	}, "rollback-[cer]*/*", "rollouts-catalogue-?/canary-[ap][br][o][rm]*", "rollouts-catalogue-?/canary-s*")
@@ -256,7 +263,8 @@ func TestCommonLogFormats(t *testing.T) {
 	if v := imported(t, opts, strings.Join(holed, "\n")); len(statuses(v)) > 0 {
 		t.Errorf("a log that lacks a weight answers %v", statuses(v))
 	}
-	if v := imported(t, importer.Options{}, whole); v.Outcome != judge.Undecided || !strings.Contains(fmt.Sprint(v.Notes), "weights 0 → 100 → 0") {
+	if v := imported(t, importer.Options{}, whole); v.Outcome != judge.Undecided ||
+		!strings.Contains(fmt.Sprint(v.Notes), "weights 0 → 100 → 0") {
 		t.Errorf("without a manifest: %s, %v", v.Outcome, v.Notes)
 	}
 }
@@ -273,7 +281,8 @@ func watched(rec *enginetest.Recording, events bool, kinds ...string) []string {
 			var o map[string]any
 			must(0, json.Unmarshal(f.Object.Body, &o))
 			if o["kind"] = kind; events {
-				o = map[string]any{"type": strings.ToUpper(strings.Replace(string(f.Object.Change), string(recording.Listed), "added", 1)), "object": o}
+				o = map[string]any{"type": strings.ToUpper(strings.Replace(string(f.Object.Change), string(recording.Listed), "added", 1)),
+					"object": o}
 			}
 			text.Write(must(json.MarshalIndent(o, "", "    ")))
 		}
@@ -292,7 +301,8 @@ func TestKubectlWatchAgreesWithRecording(t *testing.T) {
 		}
 		cut := watched(rec, true, "Rollout", "ReplicaSet", "VirtualService")
 		cut[2] = cut[2][:strings.Index(cut[2], "\n}")+2]
-		if _, _, err := importer.Import(files(append(cut, "")...), opts, ""); strings.Contains(weights(v), "100") && !strings.Contains(fmt.Sprint(err), "was cut") {
+		if _, _, err := importer.Import(files(append(cut, "")...), opts, ""); strings.Contains(weights(v), "100") &&
+			!strings.Contains(fmt.Sprint(err), "was cut") {
 			t.Errorf("routes that end early: %v", err)
 		}
 		v = imported(t, opts, watched(rec, false, "Rollout", "ReplicaSet")...)

@@ -44,7 +44,8 @@ func linesOf(files []File) ([]line, error) {
 		}
 	}
 	if len(parts) == 0 {
-		return nil, fmt.Errorf("%s: no line is a log entry of Argo Rollouts, expected %s; the file starts with %s", files[0].Name, expectedFields, files[0].firstLine())
+		return nil, fmt.Errorf("%s: no line is a log entry of Argo Rollouts, expected %s; the file starts with %s",
+			files[0].Name, expectedFields, files[0].firstLine())
 	}
 	slices.SortStableFunc(parts, func(a, b []line) int { return a[0].Time.Compare(b[0].Time) })
 	out := slices.Concat(parts...)
@@ -63,7 +64,8 @@ func checkEntries(f File, entries []line) error {
 		}
 	}
 	if before, _, found := bytes.Cut(f.Text, []byte(updateMessage)); found {
-		return fmt.Errorf("%s:%d: this entry reports an update but cannot be read, expected %s; check that the export is complete", f.Name, 1+bytes.Count(before, []byte("\n")), expectedFields)
+		return fmt.Errorf("%s:%d: this entry reports an update but cannot be read, expected %s; check that the export is complete",
+			f.Name, 1+bytes.Count(before, []byte("\n")), expectedFields)
 	}
 	return nil
 }
@@ -185,7 +187,8 @@ func parseObject(raw json.RawMessage, fields map[string]json.RawMessage, outer t
 		}
 		return text
 	}
-	l := line{Time: cmp.Or(findTime(field), outer), Msg: field("msg"), Namespace: field("namespace"), Rollout: field("rollout"), Reason: field("event_reason")}
+	l := line{Time: cmp.Or(findTime(field), outer), Msg: field("msg"), Namespace: field("namespace"),
+		Rollout: field("rollout"), Reason: field("event_reason")}
 	if l.Msg == "" {
 		// Stores keep several copies of a line, such as message and event.original. Use only one.
 		for _, name := range slices.Sorted(maps.Keys(fields)) {
@@ -229,5 +232,6 @@ func parseLine(text string) []line {
 	if err != nil {
 		return nil
 	}
-	return []line{{Time: at, Msg: fields["msg"], Namespace: fields["namespace"], Rollout: fields["rollout"], Reason: fields["event_reason"], text: text}}
+	return []line{{Time: at, Msg: fields["msg"], Namespace: fields["namespace"], Rollout: fields["rollout"],
+		Reason: fields["event_reason"], text: text}}
 }

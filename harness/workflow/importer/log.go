@@ -67,7 +67,8 @@ func readLog(files []File, opts Options) (parsedInput, error) {
 	}
 	return parsedInput{
 		scenario: imported.LogScenario{}, params: t.RolloutUpdate, about: fmt.Sprintf("%s,revision=%d", lines[0].about(), revision),
-		limits: "the order is exact, times are the log's", version: cmp.Or(opts.Version, version), base: lines[0].Time, write: t.facts.write,
+		limits: "the order is exact, times are the log's", version: cmp.Or(opts.Version, version),
+		base: lines[0].Time, write: t.facts.write,
 	}, nil
 }
 
@@ -81,7 +82,8 @@ func updateIn(files []File, all []line, opts Options) (lines []line, revision in
 	}
 	if len(rollouts) == 0 {
 		return nil, 0, fmt.Errorf("%s: %w: none of %d lines says %q; expected the log at level info, from before the update on. "+
-			"If the controller has several replicas, only the leader logs updates: use kubectl logs --all-pods", names(files), infer.ErrNoMoves, len(all), updateMessage)
+			"If the controller has several replicas, only the leader logs updates: use kubectl logs --all-pods",
+			names(files), infer.ErrNoMoves, len(all), updateMessage)
 	}
 	name, err := choose(files, rollouts, opts.Name)
 	if err != nil {
@@ -100,7 +102,8 @@ func updateIn(files []File, all []line, opts Options) (lines []line, revision in
 		}
 	}
 	if revision = cmp.Or(opts.Revision, revision); updates[revision] == nil {
-		return nil, 0, fmt.Errorf("%s: %s is not updated to revision %d; --revision takes one of %v", names(files), name, revision, slices.Sorted(maps.Keys(updates)))
+		return nil, 0, fmt.Errorf("%s: %s is not updated to revision %d; --revision takes one of %v", names(files),
+			name, revision, slices.Sorted(maps.Keys(updates)))
 	}
 	return updates[revision], revision, nil
 }
@@ -174,8 +177,10 @@ func (t *logParser) recordLine(at time.Duration, l line) {
 	if n := numbers(scaled, l.Msg); n != nil && n[0] != t.Revision && n[2] > n[1] {
 		t.over = true
 	}
-	if n := numbers(weighed, l.Msg); n != nil && len(t.Weights) > 0 && strings.HasPrefix(l.Msg, "Previous") && !slices.Contains(t.Weights, n[0]) {
-		t.Interference, t.over, t.HasLoadData = fmt.Sprintf("lines are missing: none sets the weight %d that it had at %s", n[0], l.Time.Format(time.TimeOnly)), true, false
+	if n := numbers(weighed, l.Msg); n != nil && len(t.Weights) > 0 && strings.HasPrefix(l.Msg, "Previous") &&
+		!slices.Contains(t.Weights, n[0]) {
+		t.Interference, t.over, t.HasLoadData = fmt.Sprintf("lines are missing: none sets the weight %d that it had at %s",
+			n[0], l.Time.Format(time.TimeOnly)), true, false
 	}
 	if completed.MatchString(l.Msg) && !t.over {
 		t.over, t.HasLoadData = true, t.Replicas > 0 && len(t.Weights) > 0

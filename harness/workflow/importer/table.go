@@ -58,11 +58,13 @@ func (b *tableBuilder) put(at int64, id seriesID, text string) error {
 		b.ambiguous = fmt.Sprintf("%q of %s", text, id.pod)
 	}
 	if b.ambiguous != "" && b.pointMayGroup {
-		return fmt.Errorf("%s is ambiguous, because the point may separate thousands: export plain numbers such as 1000, from Grafana without \"Formatted data\"", b.ambiguous)
+		return fmt.Errorf("%s is ambiguous, because the point may separate thousands: export plain numbers such as 1000, from Grafana without \"Formatted data\"",
+			b.ambiguous)
 	}
 	n, err := strconv.ParseFloat(text, 64)
 	if err != nil || n < 0 || n > maxConnections || n != math.Trunc(n) {
-		return fmt.Errorf("%q is no number of connections, in the series %q: expected sum by (pod) (pilot_xds), from Grafana without \"Formatted data\"", text, id.pod)
+		return fmt.Errorf("%q is no number of connections, in the series %q: expected sum by (pod) (pilot_xds), from Grafana without \"Formatted data\"",
+			text, id.pod)
 	}
 	if b.filled[id][at] {
 		return fmt.Errorf("pod %q has two values for the same time, expected one series for each pod: query sum by (pod) (pilot_xds) on a single Prometheus replica", id.pod)

@@ -61,17 +61,20 @@ func describeStates(files []File, states []recording.Object, opts Options, cut s
 		}
 	}
 	if why := cmp.Or(unseen[runner.Rollouts], unseen[runner.ReplicaSets]); why != "" {
-		return parsedInput{}, fmt.Errorf("%s: %s; expected a watch of Rollouts and one of ReplicaSets, over the same time", names(files), why)
+		return parsedInput{}, fmt.Errorf("%s: %s; expected a watch of Rollouts and one of ReplicaSets, over the same time",
+			names(files), why)
 	}
 	if opts.Version == "" {
-		return parsedInput{}, fmt.Errorf("--version is missing: objects do not say which release made them, expected one such as %s=v1.9.2", scenario.ArgoRollouts)
+		return parsedInput{}, fmt.Errorf("--version is missing: objects do not say which release made them, expected one such as %s=v1.9.2",
+			scenario.ArgoRollouts)
 	}
 	about, err := choose(files, rollouts, opts.Name)
 	if err != nil {
 		return parsedInput{}, err
 	}
 	if routesEndEarly(states, about) {
-		return parsedInput{}, fmt.Errorf("%s: weights of %s go on changing after the last VirtualService: that watch was cut, leave its file out", names(files), about)
+		return parsedInput{}, fmt.Errorf("%s: weights of %s go on changing after the last VirtualService: that watch was cut, leave its file out",
+			names(files), about)
 	}
 	namespace, name, _ := strings.Cut(about, "/")
 	all, base := assignTimes(states, about)
@@ -107,7 +110,8 @@ func routesEndEarly(states []recording.Object, rollout string) bool {
 		if o.Resource != runner.Rollouts || o.Namespace+"/"+o.Name != rollout || json.Unmarshal(o.Body, &ro) != nil {
 			continue
 		}
-		if c, w := ro.Spec.Strategy.Canary, ro.Status.Canary.Weights; w != nil && c != nil && c.TrafficRouting != nil && c.TrafficRouting.Istio != nil {
+		if c, w := ro.Spec.Strategy.Canary, ro.Status.Canary.Weights; w != nil && c != nil && c.TrafficRouting != nil &&
+			c.TrafficRouting.Istio != nil {
 			weights = append(weights, w.Canary.Weight)
 		}
 	}

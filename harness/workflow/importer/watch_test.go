@@ -29,9 +29,10 @@ func TestPodsAreUsedIfComplete(t *testing.T) {
 		want judge.Status
 		note string
 	}{
-		"all pods":     {drop: func(int, int, *recording.Object) bool { return false }, want: judge.Broken},
-		"no pods":      {drop: func(int, int, *recording.Object) bool { return true }, want: judge.Held, note: "pods were not recorded"},
-		"a late start": {drop: func(n, all int, _ *recording.Object) bool { return n < all-2 }, want: judge.Held, note: "available pods of ReplicaSet"},
+		"all pods": {drop: func(int, int, *recording.Object) bool { return false }, want: judge.Broken},
+		"no pods":  {drop: func(int, int, *recording.Object) bool { return true }, want: judge.Held, note: "pods were not recorded"},
+		"a late start": {drop: func(n, all int, _ *recording.Object) bool { return n < all-2 }, want: judge.Held,
+			note: "available pods of ReplicaSet"},
 		"no deletions": {want: judge.Held, note: "the deletion of pods", drop: func(_, _ int, o *recording.Object) bool {
 			return o.Change == recording.Deleted || strings.Contains(string(o.Body), "deletionTimestamp")
 		}},
@@ -47,9 +48,11 @@ func TestPodsAreUsedIfComplete(t *testing.T) {
 				}
 				return isPod(f) && c.drop(n, all, f.Object)
 			})
-			v := imported(t, importer.Options{Version: "v1.9.2"}, watched(rec, true, "Rollout", "ReplicaSet", "Pod", "Service", "VirtualService", "DestinationRule")...)
+			v := imported(t, importer.Options{Version: "v1.9.2"},
+				watched(rec, true, "Rollout", "ReplicaSet", "Pod", "Service", "VirtualService", "DestinationRule")...)
 			notes := strings.Join(v.Notes, "\n")
-			if statuses(v)["guard "+runner.NoReadyPodTraffic] != c.want || !strings.Contains(notes, c.note) || strings.Contains(notes, "based on the status") != (c.note != "") {
+			if statuses(v)["guard "+runner.NoReadyPodTraffic] != c.want || !strings.Contains(notes, c.note) ||
+				strings.Contains(notes, "based on the status") != (c.note != "") {
 				t.Errorf("got %v with the notes %s", statuses(v), notes)
 			}
 			for _, g := range v.Guards {
@@ -77,7 +80,8 @@ func TestTruncatedWatchIsJudgedUpToTheCut(t *testing.T) {
 					want := files(texts...)[i].Name + " ends within an object"
 					_, recorded, err := importer.Import(files(texts...), opts, "")
 					if err != nil {
-						if !errors.Is(err, infer.ErrNoMoves) && !strings.Contains(err.Error(), "the files have no") || !strings.Contains(err.Error(), want) {
+						if !errors.Is(err, infer.ErrNoMoves) && !strings.Contains(err.Error(), "the files have no") ||
+							!strings.Contains(err.Error(), want) {
 							t.Errorf("cut in object %d: %v", n, err)
 						}
 						continue
@@ -85,7 +89,8 @@ func TestTruncatedWatchIsJudgedUpToTheCut(t *testing.T) {
 					judged++
 					dir := engine.RunDir(t.TempDir())
 					must(0, os.WriteFile(dir.File(engine.RecordingFile), recorded, 0o644))
-					if v := must(engine.Judge(dir, engine.PredictFromHeader)).Verdict; v.Outcome == judge.Fail || !strings.Contains(fmt.Sprint(v.Notes), want) {
+					if v := must(engine.Judge(dir, engine.PredictFromHeader)).Verdict; v.Outcome == judge.Fail ||
+						!strings.Contains(fmt.Sprint(v.Notes), want) {
 						t.Errorf("cut in object %d: %s, %v", n, v.Outcome, v.Reasons)
 					}
 				}

@@ -98,12 +98,14 @@ func (f *follower) poll(ctx context.Context, more bool) (over bool, err error) {
 	if err != nil || !more || job.ResourceVersion == f.version && time.Since(f.listed) < podListInterval {
 		return false, err
 	}
-	pods, err := f.client.Kube.CoreV1().Pods(f.Namespace).List(reqCtx, metav1.ListOptions{LabelSelector: batchv1.ControllerUidLabel + "=" + string(job.UID)})
+	pods, err := f.client.Kube.CoreV1().Pods(f.Namespace).List(reqCtx,
+		metav1.ListOptions{LabelSelector: batchv1.ControllerUidLabel + "=" + string(job.UID)})
 	if err != nil {
 		return false, err
 	}
 	if len(pods.Items) == 0 && len(f.followed) == 0 && job.ResourceVersion == f.version {
-		f.once(f.to.Say, fmt.Sprintf("no pod was made yet: `kubectl --context %s -n %s describe job %s` says why", f.Context, f.Namespace, f.Name))
+		f.once(f.to.Say, fmt.Sprintf("no pod was made yet: `kubectl --context %s -n %s describe job %s` says why",
+			f.Context, f.Namespace, f.Name))
 	}
 	f.version, f.listed = job.ResourceVersion, time.Now()
 	for _, pod := range pods.Items {

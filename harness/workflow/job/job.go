@@ -102,13 +102,14 @@ const removeLimit = 3 * time.Minute
 // Remove deletes the Job and waits until it and its pods are gone, even if ctx is canceled.
 func (j *Job) Remove(ctx context.Context) error {
 	var last error
-	err := wait.PollUntilContextTimeout(context.WithoutCancel(ctx), jobPollInterval, removeLimit, true, func(ctx context.Context) (bool, error) {
-		var now *batchv1.Job
-		if now, last = j.get(ctx); last == nil && now.DeletionTimestamp == nil {
-			last = j.api().Delete(ctx, j.Name, metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationForeground)})
-		}
-		return apierrors.IsNotFound(last), nil
-	})
+	err := wait.PollUntilContextTimeout(context.WithoutCancel(ctx), jobPollInterval, removeLimit, true,
+		func(ctx context.Context) (bool, error) {
+			var now *batchv1.Job
+			if now, last = j.get(ctx); last == nil && now.DeletionTimestamp == nil {
+				last = j.api().Delete(ctx, j.Name, metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationForeground)})
+			}
+			return apierrors.IsNotFound(last), nil
+		})
 	if err != nil {
 		return fmt.Errorf("%s is still there (%w): `%s` removes it", j, cmp.Or(last, err), j.DeleteCommand())
 	}

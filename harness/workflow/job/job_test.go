@@ -16,7 +16,8 @@ import (
 func logOf(t testing.TB) []string {
 	var text strings.Builder
 	w := &Writer{Log: &text}
-	for _, f := range []Frame{{Cell: "a"}, {Cell: "a", Recording: []byte("one")}, {Cell: "b"}, {Cell: "b", Recording: []byte("two")}, {Last: true}} {
+	for _, f := range []Frame{{Cell: "a"}, {Cell: "a", Recording: []byte("one")}, {Cell: "b"},
+		{Cell: "b", Recording: []byte("two")}, {Last: true}} {
 		if err := w.Write(f); err != nil {
 			t.Fatal(err)
 		}
@@ -34,8 +35,9 @@ func TestReaderReportsLogDamage(t *testing.T) {
 		"read again":        {slices.Concat(log[:3], []string{"a warning"}, log), "onetwo", ""},
 		"cut within a line": {slices.Concat(log[:3], []string{log[3][:100]}), "one", "is cut after line 3"},
 		"rotated":           {slices.Concat([]string{log[1][90:]}, log[2:]), "two", "has lost its beginning, as logs do that are rotated"},
-		"altered":           {slices.Concat(log[:1], []string{strings.Replace(log[1], `"a"`, `"b"`, 1)}, log[2:]), "two", "has lost or damaged 1 of its 5 lines"},
-		"empty":             {nil, "", "is gone"},
+		"altered": {slices.Concat(log[:1], []string{strings.Replace(log[1], `"a"`, `"b"`, 1)}, log[2:]),
+			"two", "has lost or damaged 1 of its 5 lines"},
+		"empty": {nil, "", "is gone"},
 	} {
 		r, got := reader{}, ""
 		for _, line := range c.lines {
@@ -108,7 +110,8 @@ func TestCheckRunnable(t *testing.T) {
 	for want, c := range map[string]plan.Cell{
 		"no container engine": {Provider: "kind"},
 		"the fleet ./shop":    {Provider: "embedded", Params: json.RawMessage(`{"fleet": "./shop"}`)},
-		"built from ../fork":  {Provider: "embedded", Versions: map[string]string{"argo-rollouts": "v1.8.2"}, UpgradeVersions: map[string][]string{"argo-rollouts": {"../fork@v1.9.2"}}},
+		"built from ../fork": {Provider: "embedded", Versions: map[string]string{"argo-rollouts": "v1.8.2"},
+			UpgradeVersions: map[string][]string{"argo-rollouts": {"../fork@v1.9.2"}}},
 	} {
 		if err := CheckRunnable(c); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)

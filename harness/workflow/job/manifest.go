@@ -91,12 +91,14 @@ func (j *Job) pod(o WorkOrder) (corev1.PodSpec, error) {
 	return corev1.PodSpec{
 		NodeSelector:  nodes,
 		RestartPolicy: corev1.RestartPolicyNever, AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
-		SecurityContext: &corev1.PodSecurityContext{RunAsNonRoot: new(true), SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault}},
+		SecurityContext: &corev1.PodSecurityContext{RunAsNonRoot: new(true),
+			SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault}},
 		Containers: []corev1.Container{{
 			Name: container, Image: j.Image, Args: append([]string{WorkerCommand}, args...),
-			Env:             []corev1.EnvVar{field(PodVariable, "metadata.name"), field(NodeVariable, "spec.nodeName")},
-			Resources:       corev1.ResourceRequirements{Requests: share, Limits: share},
-			SecurityContext: &corev1.SecurityContext{AllowPrivilegeEscalation: new(false), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}}},
+			Env:       []corev1.EnvVar{field(PodVariable, "metadata.name"), field(NodeVariable, "spec.nodeName")},
+			Resources: corev1.ResourceRequirements{Requests: share, Limits: share},
+			SecurityContext: &corev1.SecurityContext{AllowPrivilegeEscalation: new(false),
+				Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}}},
 		}},
 	}, err
 }

@@ -93,7 +93,8 @@ func (o WorkOrder) Args() ([]string, error) {
 	defer packer.Close()
 	text := base64.StdEncoding.AppendEncode(nil, packer.EncodeAll(raw, nil))
 	if len(text) > maxOrderSize {
-		return nil, fmt.Errorf("the plan takes %d kB, and a Job has room for %d: --label-filter makes several campaigns of it", len(text)/1000, maxOrderSize/1000)
+		return nil, fmt.Errorf("the plan takes %d kB, and a Job has room for %d: --label-filter makes several campaigns of it",
+			len(text)/1000, maxOrderSize/1000)
 	}
 	var out []string
 	for part := range slices.Chunk(text, maxArgumentSize) {

@@ -42,7 +42,8 @@ func recordedCells(ctx context.Context, flag, dir, component, version string, p 
 		of = append(of, dirs[i])
 	}
 	if len(of) == 0 {
-		return nil, exit.UsageError(fmt.Errorf("%s: none of the recordings of %s %s is of a cell of the drill %s, with the same parameters and manifests; without that flag it is run", flag, component, version, p.Drill))
+		return nil, exit.UsageError(fmt.Errorf("%s: none of the recordings of %s %s is of a cell of the drill %s, with the same parameters and manifests; without that flag it is run",
+			flag, component, version, p.Drill))
 	}
 	return judgeAll(ctx, of)
 }
@@ -90,7 +91,9 @@ func MatchesCell(r compare.JudgedRun, c plan.Cell) bool {
 		if component == scenario.Kubernetes && version == toolchain.ByName(component).Default {
 			continue
 		}
-		if !slices.ContainsFunc(r.Header.Components, func(h recording.Component) bool { return h.Name == component && h.Version == version }) {
+		if !slices.ContainsFunc(r.Header.Components, func(h recording.Component) bool {
+			return h.Name == component && h.Version == version
+		}) {
 			return false
 		}
 	}

@@ -68,7 +68,8 @@ func parseSource(arg string) (source, error) {
 	for pair := range strings.SplitSeq(list, ",") {
 		key, value, ok := strings.Cut(pair, "=")
 		if !ok || value == "" || !slices.Contains(keys, key) {
-			return out, fmt.Errorf("%s: %q is no choice%s; expected KEY=VALUE with a key of %s, or a component", arg, pair, suggest.Hint(key, keys), strings.Join(selectorKeys, ", "))
+			return out, fmt.Errorf("%s: %q is no choice%s; expected KEY=VALUE with a key of %s, or a component",
+				arg, pair, suggest.Hint(key, keys), strings.Join(selectorKeys, ", "))
 		}
 		if _, err := strconv.Atoi(value); key == "repetition" && err != nil && value != "odd" && value != "even" {
 			return out, fmt.Errorf("%s: repetition %q is none, expected a number, odd or even", arg, value)

@@ -83,7 +83,8 @@ func clusterOverhead(provider string) time.Duration {
 	return d.Overhead
 }
 
-func (w parsedOverrides) cell(d *drills.Drill, sc drills.Scenario, node strictyaml.Node, s scenario.Scenario, axes []axis, pick []int) (Cell, error) {
+func (w parsedOverrides) cell(d *drills.Drill, sc drills.Scenario, node strictyaml.Node, s scenario.Scenario,
+	axes []axis, pick []int) (Cell, error) {
 	cell := Cell{
 		Drill: d.Metadata.Name, Scenario: sc.Name, Provider: w.providerOf(d), Nodes: d.Spec.Cluster.Nodes,
 		Versions: w.baseVersions(d, s), Guards: sc.Guards, Gate: d.Spec.Gate, Repeat: d.Spec.Repeat,

@@ -10,7 +10,8 @@ import (
 // cluster settings and other's component versions must match. Extra components are allowed if they
 // run as pods.
 func (c Cell) CanShareClusterWith(other Cell) bool {
-	if !c.SharesCluster || !other.SharesCluster || c.Provider != other.Provider || c.NodeImage != other.NodeImage || c.Nodes != other.Nodes {
+	if !c.SharesCluster || !other.SharesCluster || c.Provider != other.Provider || c.NodeImage != other.NodeImage ||
+		c.Nodes != other.Nodes {
 		return false
 	}
 	for component, version := range other.Versions {

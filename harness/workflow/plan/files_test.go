@@ -20,7 +20,8 @@ func TestPathsAreRelativeToDrillFile(t *testing.T) {
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(dir+"/r.yaml", []byte(strings.Replace(aRollout, "NAME", "in-"+strings.ReplaceAll(dir, "/", "-"), 1)), 0o644); err != nil {
+		if err := os.WriteFile(dir+"/r.yaml", []byte(strings.Replace(aRollout, "NAME", "in-"+strings.ReplaceAll(dir, "/", "-"), 1)),
+			0o644); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -49,7 +49,8 @@ func checkMatrixComponents(d *drills.Drill, sc drills.Scenario, node strictyaml.
 	here := scenario.VersionedComponents(s, w.capabilities(d))
 	for _, key := range slices.Sorted(maps.Keys(sc.Matrix)) {
 		if !slices.Contains(here, key) && slices.Contains(scenario.VersionedComponents(s, cluster.AllCapabilities()), key) {
-			return node.Find("matrix", key).Errorf("%s takes no part in scenario %s with the provider %s; the components there are %s", key, sc.Name, w.providerOf(d), strings.Join(here, ", "))
+			return node.Find("matrix", key).Errorf("%s takes no part in scenario %s with the provider %s; the components there are %s",
+				key, sc.Name, w.providerOf(d), strings.Join(here, ", "))
 		}
 	}
 	return nil

@@ -35,7 +35,8 @@ func checkPodCapacity(cell *Cell, s scenario.Scenario, params any) error {
 	nodes := max(1, cell.Nodes-1)
 	room := nodes*podsPerNode - systemPods
 	if maxPods := sized.MaxPods(params); maxPods > room {
-		return scenario.NewFieldError("replicas", "up to %d pods at a time, and %d node(s) of provider %s take %d: %d each, less %d of the system; fewer replicas, more workers, or provider %s",
+		return scenario.NewFieldError("replicas",
+			"up to %d pods at a time, and %d node(s) of provider %s take %d: %d each, less %d of the system; fewer replicas, more workers, or provider %s",
 			maxPods, nodes, cell.Provider, room, podsPerNode, systemPods, cluster.SimulatedProviders())
 	}
 	return nil
@@ -47,7 +48,8 @@ func CheckSourceBuild(provider, version string) error {
 	if dir, _ := SplitVersion(version); dir == "" || !runsOnlyReleases(provider) {
 		return nil
 	}
-	return fmt.Errorf("provider %s runs a release of Kubernetes, as its node image has it: a directory is for provider %s", provider, cluster.CustomBuildProviders())
+	return fmt.Errorf("provider %s runs a release of Kubernetes, as its node image has it: a directory is for provider %s",
+		provider, cluster.CustomBuildProviders())
 }
 
 func runsOnlyReleases(provider string) bool {

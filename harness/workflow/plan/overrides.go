@@ -54,7 +54,8 @@ type parsedOverrides struct {
 type versionOverride struct{ version, flag string }
 
 func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
-	w := parsedOverrides{set: map[string]*strictyaml.Document{}, versions: map[string]versionOverride{}, provider: o.Provider, nodeImage: o.NodeImage, repeat: o.Repeat}
+	w := parsedOverrides{set: map[string]*strictyaml.Document{}, versions: map[string]versionOverride{},
+		provider: o.Provider, nodeImage: o.NodeImage, repeat: o.Repeat}
 	w.defaultKubernetes = o.DefaultKubernetes
 	provider, err := cluster.Describe(w.providerOf(d))
 	if err != nil {
@@ -95,7 +96,8 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 		}
 		w.set[key] = doc
 	}
-	for _, own := range []struct{ param, kind, file string }{{rolloutspec.ManifestParam, "Rollout", o.Rollout}, {"deployment", "Deployment", o.Deployment}, {"statefulset", "StatefulSet", o.StatefulSet}} {
+	for _, own := range []struct{ param, kind, file string }{{rolloutspec.ManifestParam, "Rollout", o.Rollout},
+		{"deployment", "Deployment", o.Deployment}, {"statefulset", "StatefulSet", o.StatefulSet}} {
 		if own.file == "" {
 			continue
 		}
@@ -111,7 +113,8 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 	}
 	for _, kv := range o.Versions {
 		component, version, ok := strings.Cut(kv, "=")
-		if err := checkPair("--version "+kv, ok, component, "component", "COMPONENT=VERSION or COMPONENT=DIRECTORY", components); err != nil {
+		if err := checkPair("--version "+kv, ok, component, "component", "COMPONENT=VERSION or COMPONENT=DIRECTORY",
+			components); err != nil {
 			if ok && toolchain.ByName(component).Name != "" && slices.Contains(params, "from") {
 				err = fmt.Errorf("%w; the versions of an upgrade are set with --set from=OLD --set to=NEW", err)
 			}

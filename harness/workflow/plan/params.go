@@ -23,7 +23,9 @@ func finalizeCell(cell *Cell, s scenario.Scenario, params any, node strictyaml.N
 	for _, component := range s.Components(cluster.CapabilitiesOf(cell.Provider)) {
 		for _, version := range append([]string{cell.Versions[component]}, cell.UpgradeVersions[component]...) {
 			if dir, base := SplitVersion(version); dir != "" && base == "" {
-				return atNode(node, "%s=%s: which release is the directory based on? Say %s@v1.8.2 or the like, so that it is held against that model", component, dir, dir)
+				return atNode(node,
+					"%s=%s: which release is the directory based on? Say %s@v1.8.2 or the like, so that it is held against that model",
+					component, dir, dir)
 			}
 		}
 	}

@@ -106,21 +106,26 @@ func TestOverridesReachTheCells(t *testing.T) {
 		want []string
 	}{
 		"none": {plan.Overrides{}, []string{
-			"rollback-window[argo-rollouts=v1.8.2,routing=services] v1.8.2 x1", "rollback-window[argo-rollouts=v1.8.2,routing=subsets] v1.8.2 x1",
-			"rollback-window[argo-rollouts=v1.9.2,routing=services] v1.9.2 x1", "rollback-window[argo-rollouts=v1.9.2,routing=subsets] v1.9.2 x1",
+			"rollback-window[argo-rollouts=v1.8.2,routing=services] v1.8.2 x1",
+			"rollback-window[argo-rollouts=v1.8.2,routing=subsets] v1.8.2 x1",
+			"rollback-window[argo-rollouts=v1.9.2,routing=services] v1.9.2 x1",
+			"rollback-window[argo-rollouts=v1.9.2,routing=subsets] v1.9.2 x1",
 			"rollback-window-abort[way out] v1.8.2 x1",
 		}},
 		"a version replaces the matrix of versions": {plan.Overrides{Versions: []string{"argo-rollouts=v1.10.1"}}, []string{
-			"rollback-window[argo-rollouts=v1.10.1,routing=services] v1.10.1 x1", "rollback-window[argo-rollouts=v1.10.1,routing=subsets] v1.10.1 x1",
+			"rollback-window[argo-rollouts=v1.10.1,routing=services] v1.10.1 x1",
+			"rollback-window[argo-rollouts=v1.10.1,routing=subsets] v1.10.1 x1",
 			"rollback-window-abort[way out,argo-rollouts=v1.10.1] v1.10.1 x1",
 		}},
 		"a directory": {plan.Overrides{Versions: []string{"argo-rollouts=../fork@v1.8.2"}, Set: []string{"routing=services"}}, []string{
-			"rollback-window[argo-rollouts=../fork@v1.8.2] ../fork@v1.8.2 x1", "rollback-window-abort[way out,argo-rollouts=../fork@v1.8.2] ../fork@v1.8.2 x1",
+			"rollback-window[argo-rollouts=../fork@v1.8.2] ../fork@v1.8.2 x1",
+			"rollback-window-abort[way out,argo-rollouts=../fork@v1.8.2] ../fork@v1.8.2 x1",
 		}},
 		"repetitions": {plan.Overrides{Repeat: 7, Set: []string{"routing=services"}, Versions: []string{"argo-rollouts=v1.8.2"}}, []string{
 			"rollback-window[argo-rollouts=v1.8.2] v1.8.2 x7", "rollback-window-abort[way out,argo-rollouts=v1.8.2] v1.8.2 x7",
 		}},
-		"a parameter that only one scenario has": {plan.Overrides{Set: []string{"atWeight=5", "routing=services"}, Versions: []string{"argo-rollouts=v1.8.2"}}, []string{
+		"a parameter that only one scenario has": {plan.Overrides{Set: []string{"atWeight=5", "routing=services"},
+			Versions: []string{"argo-rollouts=v1.8.2"}}, []string{
 			"rollback-window[argo-rollouts=v1.8.2] v1.8.2 x1", "rollback-window-abort[way out,argo-rollouts=v1.8.2] v1.8.2 x1",
 		}},
 	} {
@@ -171,18 +176,24 @@ func TestControllerManagerIsListedOnlyIfDifferent(t *testing.T) {
 		o    plan.Overrides
 		want []string
 	}{
-		"nowhere":                      {head, plan.Overrides{Kubernetes: "v1.34.2"}, []string{"rollback-window[kubernetes=v1.34.2] v1.34.2 "}},
-		"the drill's":                  {skewed, plan.Overrides{}, []string{"rollback-window v1.37.2 v1.36.3"}},
-		"the drill's, no other":        {same, plan.Overrides{}, []string{"rollback-window v1.36.3 "}},
-		"the drill's, with a flag's":   {skewed, plan.Overrides{Kubernetes: "v1.37.1"}, []string{"rollback-window[kubernetes=v1.37.1] v1.37.1 v1.36.3"}},
-		"the flag's, over the drill's": {skewed, plan.Overrides{Versions: []string{"kube-controller-manager=v1.37.2"}}, []string{"rollback-window[kube-controller-manager=v1.37.2] v1.37.2 "}},
-		"a directory, by its release":  {skewed, plan.Overrides{Versions: []string{"kube-controller-manager=./k@v1.36.1"}}, []string{"rollback-window[kube-controller-manager=./k@v1.36.1] v1.37.2 ./k@v1.36.1"}},
-		"one directory for all of it":  {head, plan.Overrides{Kubernetes: "./k", Versions: []string{"kube-controller-manager=./k"}}, []string{"rollback-window[kubernetes=./k,kube-controller-manager=./k] ./k "}},
-		"the matrix's, over the drill's": {strings.Replace(matrix, "spec:\n", "spec:\n  cluster: {kubernetes: v1.30.0, controllerManager: v1.29.6}\n", 1), plan.Overrides{}, []string{
+		"nowhere":               {head, plan.Overrides{Kubernetes: "v1.34.2"}, []string{"rollback-window[kubernetes=v1.34.2] v1.34.2 "}},
+		"the drill's":           {skewed, plan.Overrides{}, []string{"rollback-window v1.37.2 v1.36.3"}},
+		"the drill's, no other": {same, plan.Overrides{}, []string{"rollback-window v1.36.3 "}},
+		"the drill's, with a flag's": {skewed, plan.Overrides{Kubernetes: "v1.37.1"},
+			[]string{"rollback-window[kubernetes=v1.37.1] v1.37.1 v1.36.3"}},
+		"the flag's, over the drill's": {skewed, plan.Overrides{Versions: []string{"kube-controller-manager=v1.37.2"}},
+			[]string{"rollback-window[kube-controller-manager=v1.37.2] v1.37.2 "}},
+		"a directory, by its release": {skewed, plan.Overrides{Versions: []string{"kube-controller-manager=./k@v1.36.1"}},
+			[]string{"rollback-window[kube-controller-manager=./k@v1.36.1] v1.37.2 ./k@v1.36.1"}},
+		"one directory for all of it": {head, plan.Overrides{Kubernetes: "./k", Versions: []string{"kube-controller-manager=./k"}},
+			[]string{"rollback-window[kubernetes=./k,kube-controller-manager=./k] ./k "}},
+		"the matrix's, over the drill's": {strings.Replace(matrix, "spec:\n",
+			"spec:\n  cluster: {kubernetes: v1.30.0, controllerManager: v1.29.6}\n", 1), plan.Overrides{}, []string{
 			"rollback-window[kubernetes=v1.37.2,kube-controller-manager=v1.36.3] v1.37.2 v1.36.3",
 			"rollback-window[kubernetes=v1.36.3,kube-controller-manager=v1.36.3] v1.36.3 ",
 		}},
-		"the flag's, over the matrix's": {matrix, plan.Overrides{Kubernetes: "v1.37.0"}, []string{"rollback-window[kubernetes=v1.37.0,kube-controller-manager=v1.36.3] v1.37.0 v1.36.3"}},
+		"the flag's, over the matrix's": {matrix, plan.Overrides{Kubernetes: "v1.37.0"},
+			[]string{"rollback-window[kubernetes=v1.37.0,kube-controller-manager=v1.36.3] v1.37.0 v1.36.3"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -233,11 +244,16 @@ func TestSkewErrorHasLocation(t *testing.T) {
 		o    plan.Overrides
 		want string
 	}{
-		"the drill's field":        {strings.Replace(field, "v1.36.3", "v1.37.2", 1), plan.Overrides{}, "d.yaml:6: spec.cluster.controllerManager: " + why},
-		"a matrix of kubernetes":   {field + "    matrix:\n      kubernetes: [v1.36.1, v1.37.2]\n", plan.Overrides{}, "d.yaml:11: spec.scenarios[0].matrix.kubernetes[1]: " + why},
-		"a matrix of both":         {head + "    matrix:\n      kubernetes: [v1.37.2]\n      kube-controller-manager:\n      - v1.36.3\n      - v1.35.4\n", plan.Overrides{}, "d.yaml:11: spec.scenarios[0].matrix.kube-controller-manager[1]: " + why},
-		"the flag for kubernetes":  {field, plan.Overrides{Kubernetes: "v1.37.2"}, "--kubernetes v1.37.2: " + why},
-		"the flag for the manager": {field, plan.Overrides{Kubernetes: "v1.37.2", Versions: []string{"kube-controller-manager=v1.35.4"}}, "--version kube-controller-manager=v1.35.4: " + why},
+		"the drill's field": {strings.Replace(field, "v1.36.3", "v1.37.2", 1), plan.Overrides{},
+			"d.yaml:6: spec.cluster.controllerManager: " + why},
+		"a matrix of kubernetes": {field + "    matrix:\n      kubernetes: [v1.36.1, v1.37.2]\n", plan.Overrides{},
+			"d.yaml:11: spec.scenarios[0].matrix.kubernetes[1]: " + why},
+		"a matrix of both": {head +
+			"    matrix:\n      kubernetes: [v1.37.2]\n      kube-controller-manager:\n      - v1.36.3\n      - v1.35.4\n",
+			plan.Overrides{}, "d.yaml:11: spec.scenarios[0].matrix.kube-controller-manager[1]: " + why},
+		"the flag for kubernetes": {field, plan.Overrides{Kubernetes: "v1.37.2"}, "--kubernetes v1.37.2: " + why},
+		"the flag for the manager": {field, plan.Overrides{Kubernetes: "v1.37.2", Versions: []string{"kube-controller-manager=v1.35.4"}},
+			"--version kube-controller-manager=v1.35.4: " + why},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -255,28 +271,45 @@ func TestInvalidOverridesAreRejected(t *testing.T) {
 		o    plan.Overrides
 		want string
 	}{
-		"unknown parameter":            {plan.Overrides{Set: []string{"replica=5"}}, `--set replica=5: no parameter "replica", did you mean "replicas"?; there are ` + names},
-		"no equals sign":               {plan.Overrides{Set: []string{"replicas"}}, `--set replicas: expected PARAMETER=VALUE with a parameter of ` + names},
-		"wrong type":                   {plan.Overrides{Set: []string{"replicas=many"}}, `--set replicas=many: replicas: expected a whole number, got "many"`},
-		"no value":                     {plan.Overrides{Set: []string{"replicas="}}, `--set replicas=: replicas: the value is missing: give one, or leave the field out`},
-		"no YAML":                      {plan.Overrides{Set: []string{"steps=[5"}}, `--set steps=[5: bad YAML: sequence end token ']' not found`},
-		"two fields in one":            {plan.Overrides{Set: []string{"replicas=5\nramp: 2s"}}, `--set replicas=5 ramp: 2s: "5\nramp: 2s" is no YAML value`},
-		"out of bounds":                {plan.Overrides{Set: []string{"replicas=501"}}, `--set replicas=501: replicas: 501 is too large, expected 0 to 500`},
-		"a step out of bounds":         {plan.Overrides{Set: []string{"steps=[5, 101]"}}, `--set steps=[5, 101]: steps[1].setWeight: 101 is no weight, expected 0 to 100`},
-		"a value that does not fit":    {plan.Overrides{Set: []string{"minPodsPerReplicaSet=30"}}, `--set minPodsPerReplicaSet=30: minPodsPerReplicaSet: 30 is more than the 20 replicas: Argo Rollouts v1.8.2 never calls such a Rollout healthy (v1.10 and later do)`},
-		"unknown component":            {plan.Overrides{Versions: []string{"argo-rollout=v1.8.2"}}, `--version argo-rollout=v1.8.2: no component "argo-rollout", did you mean "argo-rollouts"?; there are argo-rollouts, kubernetes, kube-controller-manager`},
-		"a version on its own":         {plan.Overrides{Versions: []string{"v1.8.2"}}, `--version v1.8.2: expected COMPONENT=VERSION or COMPONENT=DIRECTORY with a component of argo-rollouts, kubernetes, kube-controller-manager`},
-		"a version without its v":      {plan.Overrides{Versions: []string{"argo-rollouts=1.8.2"}}, `--version argo-rollouts=1.8.2: "1.8.2" is no version, did you mean "v1.8.2"?`},
-		"a directory of no release":    {plan.Overrides{Versions: []string{"argo-rollouts=../fork@main"}}, `--version argo-rollouts=../fork@main: "main" is no version, expected one such as v1.8.2, or a directory`},
-		"a short flag without its v":   {plan.Overrides{Kubernetes: "1.34.2"}, `--kubernetes 1.34.2: "1.34.2" is no version, did you mean "v1.34.2"?`},
-		"kubernetes by both flags":     {plan.Overrides{Kubernetes: "v1.34.2", Versions: []string{"kubernetes=v1.34.2"}}, `--kubernetes v1.34.2: kubernetes is given twice; a matrix of versions belongs into a drill file`},
-		"a controller manager too new": {plan.Overrides{Kubernetes: "v1.34.2", Versions: []string{"kube-controller-manager=v1.36.3"}}, `--version kube-controller-manager=v1.36.3: kube-controller-manager v1.36.3 cannot run against the kube-apiserver of kubernetes v1.34.2: the version skew policy of Kubernetes allows v1.34 and v1.33`},
-		"unknown provider":             {plan.Overrides{Provider: "embed"}, `--provider: unknown provider "embed", did you mean "embedded"?; there are embedded, kind`},
-		"fewer than no repetitions":    {plan.Overrides{Repeat: -1}, `--repeat: -1 is no number of repetitions, expected 1 to 1000`},
+		"unknown parameter": {plan.Overrides{Set: []string{"replica=5"}},
+			`--set replica=5: no parameter "replica", did you mean "replicas"?; there are ` + names},
+		"no equals sign": {plan.Overrides{Set: []string{"replicas"}},
+			`--set replicas: expected PARAMETER=VALUE with a parameter of ` + names},
+		"wrong type": {plan.Overrides{Set: []string{"replicas=many"}},
+			`--set replicas=many: replicas: expected a whole number, got "many"`},
+		"no value": {plan.Overrides{Set: []string{"replicas="}},
+			`--set replicas=: replicas: the value is missing: give one, or leave the field out`},
+		"no YAML": {plan.Overrides{Set: []string{"steps=[5"}}, `--set steps=[5: bad YAML: sequence end token ']' not found`},
+		"two fields in one": {plan.Overrides{Set: []string{"replicas=5\nramp: 2s"}},
+			`--set replicas=5 ramp: 2s: "5\nramp: 2s" is no YAML value`},
+		"out of bounds": {plan.Overrides{Set: []string{"replicas=501"}},
+			`--set replicas=501: replicas: 501 is too large, expected 0 to 500`},
+		"a step out of bounds": {plan.Overrides{Set: []string{"steps=[5, 101]"}},
+			`--set steps=[5, 101]: steps[1].setWeight: 101 is no weight, expected 0 to 100`},
+		"a value that does not fit": {plan.Overrides{Set: []string{"minPodsPerReplicaSet=30"}},
+			`--set minPodsPerReplicaSet=30: minPodsPerReplicaSet: 30 is more than the 20 replicas: Argo Rollouts v1.8.2 never calls such a Rollout healthy (v1.10 and later do)`},
+		"unknown component": {plan.Overrides{Versions: []string{"argo-rollout=v1.8.2"}},
+			`--version argo-rollout=v1.8.2: no component "argo-rollout", did you mean "argo-rollouts"?; there are argo-rollouts, kubernetes, kube-controller-manager`},
+		"a version on its own": {plan.Overrides{Versions: []string{"v1.8.2"}},
+			`--version v1.8.2: expected COMPONENT=VERSION or COMPONENT=DIRECTORY with a component of argo-rollouts, kubernetes, kube-controller-manager`},
+		"a version without its v": {plan.Overrides{Versions: []string{"argo-rollouts=1.8.2"}},
+			`--version argo-rollouts=1.8.2: "1.8.2" is no version, did you mean "v1.8.2"?`},
+		"a directory of no release": {plan.Overrides{Versions: []string{"argo-rollouts=../fork@main"}},
+			`--version argo-rollouts=../fork@main: "main" is no version, expected one such as v1.8.2, or a directory`},
+		"a short flag without its v": {plan.Overrides{Kubernetes: "1.34.2"},
+			`--kubernetes 1.34.2: "1.34.2" is no version, did you mean "v1.34.2"?`},
+		"kubernetes by both flags": {plan.Overrides{Kubernetes: "v1.34.2", Versions: []string{"kubernetes=v1.34.2"}},
+			`--kubernetes v1.34.2: kubernetes is given twice; a matrix of versions belongs into a drill file`},
+		"a controller manager too new": {plan.Overrides{Kubernetes: "v1.34.2", Versions: []string{"kube-controller-manager=v1.36.3"}},
+			`--version kube-controller-manager=v1.36.3: kube-controller-manager v1.36.3 cannot run against the kube-apiserver of kubernetes v1.34.2: the version skew policy of Kubernetes allows v1.34 and v1.33`},
+		"unknown provider": {plan.Overrides{Provider: "embed"},
+			`--provider: unknown provider "embed", did you mean "embedded"?; there are embedded, kind`},
+		"fewer than no repetitions": {plan.Overrides{Repeat: -1}, `--repeat: -1 is no number of repetitions, expected 1 to 1000`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			for source, d := range map[string]*drills.Drill{"file": loadParamFiles(t, head), "scenario": drills.ForScenario("rollback-window")} {
+			for source, d := range map[string]*drills.Drill{"file": loadParamFiles(t, head),
+				"scenario": drills.ForScenario("rollback-window")} {
 				if _, err := plan.New(d, c.o); fmt.Sprint(err) != c.want {
 					t.Errorf("drill from a %s: error\n got %v\nwant %s", source, err, c.want)
 				}
@@ -288,8 +321,9 @@ func TestInvalidOverridesAreRejected(t *testing.T) {
 func TestInvalidValueErrorHasLocation(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ body, want string }{
-		"params":     {"    params:\n      ramp: 1ms\n", `d.yaml:8: spec.scenarios[0].params.ramp: 1ms is too short, expected 200ms to 1h`},
-		"the matrix": {"    params: {ramp: 1s}\n    matrix:\n      ramp:\n      - 1s\n      - 1ms\n", `d.yaml:11: spec.scenarios[0].matrix.ramp[1]: 1ms is too short, expected 200ms to 1h`},
+		"params": {"    params:\n      ramp: 1ms\n", `d.yaml:8: spec.scenarios[0].params.ramp: 1ms is too short, expected 200ms to 1h`},
+		"the matrix": {"    params: {ramp: 1s}\n    matrix:\n      ramp:\n      - 1s\n      - 1ms\n",
+			`d.yaml:11: spec.scenarios[0].matrix.ramp[1]: 1ms is too short, expected 200ms to 1h`},
 		"a step of the matrix": {"    matrix:\n      steps:\n      - [5]\n      - - 5\n        - pause 1500ms\n",
 			`d.yaml:11: spec.scenarios[0].matrix.steps[1][1].pause.duration: 1.5s is no whole number of seconds, which is what Rollouts counts in`},
 		"the nearest part of the file, when a default does not fit": {"    params: {minPodsPerReplicaSet: 1}\n    matrix: {replicas: [1], oldReplicaSet: [running]}\n",
@@ -308,11 +342,12 @@ func TestHash(t *testing.T) {
 	t.Parallel()
 	same := planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n", plan.Overrides{})
 	for name, p := range map[string]*plan.Plan{
-		"written anew":                planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n", plan.Overrides{}),
-		"in another order":            planOf(t, head+"    params:\n      ramp: 1000ms\n      replicas: 8\n", plan.Overrides{}),
-		"the default spelled out":     planOf(t, head+"    params: {replicas: 8, quiet: 10s}\n", plan.Overrides{}),
-		"the value from --set":        planOf(t, head, plan.Overrides{Set: []string{"replicas=8"}}),
-		"the repetitions spelled out": planOf(t, strings.Replace(head, "spec:\n", "spec:\n  repeat: 1\n", 1)+"    params: {replicas: 8}\n", plan.Overrides{}),
+		"written anew":            planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n", plan.Overrides{}),
+		"in another order":        planOf(t, head+"    params:\n      ramp: 1000ms\n      replicas: 8\n", plan.Overrides{}),
+		"the default spelled out": planOf(t, head+"    params: {replicas: 8, quiet: 10s}\n", plan.Overrides{}),
+		"the value from --set":    planOf(t, head, plan.Overrides{Set: []string{"replicas=8"}}),
+		"the repetitions spelled out": planOf(t, strings.Replace(head, "spec:\n", "spec:\n  repeat: 1\n", 1)+"    params: {replicas: 8}\n",
+			plan.Overrides{}),
 	} {
 		if p.Hash() != same.Hash() {
 			t.Errorf("the same plan, %s, has another hash", name)
@@ -320,14 +355,16 @@ func TestHash(t *testing.T) {
 	}
 	hashes := map[string]string{same.Hash(): "the plan itself"}
 	for name, p := range map[string]*plan.Plan{
-		"a parameter":   planOf(t, head+"    params: {replicas: 9, ramp: 1s}\n", plan.Overrides{}),
-		"a version":     planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n", plan.Overrides{Versions: []string{"argo-rollouts=v1.9.2"}}),
-		"kubernetes":    planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n", plan.Overrides{Versions: []string{"kubernetes=v1.36.0"}}),
-		"the manager":   planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n", plan.Overrides{Versions: []string{"kube-controller-manager=v1.33.4"}}),
-		"a guard":       planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n    guards: {overload: 2}\n", plan.Overrides{}),
-		"the gate":      planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n  gate: {guards: fail}\n", plan.Overrides{}),
-		"repetitions":   planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n", plan.Overrides{Repeat: 2}),
-		"nodes":         planOf(t, strings.Replace(head, "spec:\n", "spec:\n  cluster: {nodes: 5}\n", 1)+"    params: {replicas: 8}\n", plan.Overrides{}),
+		"a parameter": planOf(t, head+"    params: {replicas: 9, ramp: 1s}\n", plan.Overrides{}),
+		"a version":   planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n", plan.Overrides{Versions: []string{"argo-rollouts=v1.9.2"}}),
+		"kubernetes":  planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n", plan.Overrides{Versions: []string{"kubernetes=v1.36.0"}}),
+		"the manager": planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n",
+			plan.Overrides{Versions: []string{"kube-controller-manager=v1.33.4"}}),
+		"a guard":     planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n    guards: {overload: 2}\n", plan.Overrides{}),
+		"the gate":    planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n  gate: {guards: fail}\n", plan.Overrides{}),
+		"repetitions": planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n", plan.Overrides{Repeat: 2}),
+		"nodes": planOf(t, strings.Replace(head, "spec:\n", "spec:\n  cluster: {nodes: 5}\n", 1)+"    params: {replicas: 8}\n",
+			plan.Overrides{}),
 		"a second cell": planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n  - name: rollback-window\n", plan.Overrides{}),
 	} {
 		if other, ok := hashes[p.Hash()]; ok {
@@ -360,7 +397,8 @@ func TestSharesCluster(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			cell := planOf(t, strings.Replace(head, "rollback-window", c.scenario, 1)+"    params: {"+c.params+"}\n", plan.Overrides{}).Cells[0]
+			cell := planOf(t, strings.Replace(head, "rollback-window", c.scenario, 1)+"    params: {"+c.params+"}\n",
+				plan.Overrides{}).Cells[0]
 			if cell.SharesCluster != c.want {
 				t.Errorf("shares a cluster: %t, want %t", cell.SharesCluster, c.want)
 			}
@@ -371,10 +409,12 @@ func TestSharesCluster(t *testing.T) {
 // A run on a shared cluster does not include the time to start one.
 func TestDedicatedClusterAddsOverhead(t *testing.T) {
 	t.Parallel()
-	p := planOf(t, strings.Replace(head, "rollback-window", "rolling-update", 1)+"    params: {startup: 1s}\n    matrix: {replicas: [199, 200]}\n", plan.Overrides{})
+	p := planOf(t, strings.Replace(head, "rollback-window", "rolling-update", 1)+
+		"    params: {startup: 1s}\n    matrix: {replicas: [199, 200]}\n", plan.Overrides{})
 	shared, own := p.Cells[0], p.Cells[1]
 	if !shared.SharesCluster || own.SharesCluster || own.ExpectedDuration()-shared.ExpectedDuration() < 5*time.Second {
-		t.Errorf("199 pods take %s (shared: %t), 200 pods %s (shared: %t)", shared.ExpectedDuration(), shared.SharesCluster, own.ExpectedDuration(), own.SharesCluster)
+		t.Errorf("199 pods take %s (shared: %t), 200 pods %s (shared: %t)", shared.ExpectedDuration(),
+			shared.SharesCluster, own.ExpectedDuration(), own.SharesCluster)
 	}
 }
 
@@ -432,14 +472,16 @@ func TestHashDoesNotDependOnParallel(t *testing.T) {
 
 func TestDuplicateCellNamesAreNumbered(t *testing.T) {
 	t.Parallel()
-	p := planOf(t, head+"    matrix: {argo-rollouts: [v1.8.2, v1.8.2]}\n  - name: rollback-window\n  - name: rollback-window\n    params: {replicas: 4}\n  - name: rollback-window\n", plan.Overrides{})
+	p := planOf(t, head+"    matrix: {argo-rollouts: [v1.8.2, v1.8.2]}\n  - name: rollback-window\n  - name: rollback-window\n    params: {replicas: 4}\n  - name: rollback-window\n",
+		plan.Overrides{})
 	var got []string
 	slugs := map[string]bool{}
 	for _, c := range p.Cells {
 		got = append(got, c.Name)
 		slugs[c.Slug()] = true
 	}
-	want := []string{"rollback-window[argo-rollouts=v1.8.2]", "rollback-window[argo-rollouts=v1.8.2]#2", "rollback-window", "rollback-window#2", "rollback-window#3"}
+	want := []string{"rollback-window[argo-rollouts=v1.8.2]", "rollback-window[argo-rollouts=v1.8.2]#2",
+		"rollback-window", "rollback-window#2", "rollback-window#3"}
 	if !slices.Equal(got, want) {
 		t.Errorf("names %q, want %q", got, want)
 	}
@@ -521,11 +563,13 @@ func TestGroupByCluster(t *testing.T) {
 		want  string
 	}{
 		"versions in turns": {[]plan.Cell{
-			cell("a", "kind", true, "k=v1"), cell("b", "kind", true, "k=v2"), cell("c", "kind", true, "k=v1"), cell("d", "kind", true, "k=v2")}, "a c b d"},
+			cell("a", "kind", true, "k=v1"), cell("b", "kind", true, "k=v2"), cell("c", "kind", true, "k=v1"),
+			cell("d", "kind", true, "k=v2")}, "a c b d"},
 		"pods put up with more in the cluster": {[]plan.Cell{
 			cell("a", "kind", true, "k=v1", "istiod=v1"), cell("b", "kind", true, "k=v2"), cell("c", "kind", true, "k=v1")}, "a c b"},
 		"processes do not": {[]plan.Cell{
-			cell("a", "embedded", true, "k=v1", "istiod=v1"), cell("b", "embedded", true, "k=v2"), cell("c", "embedded", true, "k=v1")}, "a b c"},
+			cell("a", "embedded", true, "k=v1", "istiod=v1"), cell("b", "embedded", true, "k=v2"), cell("c", "embedded", true, "k=v1")},
+			"a b c"},
 		"clusters of their own stay where they are": {[]plan.Cell{
 			cell("a", "embedded", false, "k=v1"), cell("b", "embedded", false, "k=v2"), cell("c", "embedded", false, "k=v1")}, "a b c"},
 		"nothing": {nil, ""},
@@ -562,21 +606,33 @@ func TestProviderLimitsAreCheckedWhenPlanning(t *testing.T) {
 		o    plan.Overrides
 		want string // empty if planning succeeds
 	}{
-		"an option for an image":                    {drillOn("{provider: kind}", restart), plan.Overrides{NodeImage: "--privileged"}, `--node-image: "--privileged" is no image of nodes`},
-		"an image for simulated nodes":              {drillOn("{provider: embedded, nodeImage: build}", restart), plan.Overrides{}, "d.yaml:5: spec.cluster.nodeImage: means nothing to the provider embedded"},
-		"workers of simulated nodes":                {drillOn("{provider: embedded, workers: 2}", restart), plan.Overrides{}, "d.yaml:5: spec.cluster.workers: means nothing to the provider embedded"},
-		"simulated nodes on real ones":              {drillOn("{provider: kind, nodes: 2}", restart), plan.Overrides{}, "d.yaml:5: spec.cluster.nodes: means nothing to the provider kind"},
-		"an image, and another provider by flag":    {drillOn("{provider: kind, nodeImage: build}", restart), plan.Overrides{Provider: "embedded"}, ""},
-		"sources of Kubernetes for real nodes":      {drillOn("{provider: kind}", restart), plan.Overrides{Kubernetes: "./k@v1.37.2"}, "--kubernetes ./k@v1.37.2: provider kind runs a release of Kubernetes"},
-		"istiod where there is none":                {drillOn("{provider: embedded}", "{name: rollback-window, matrix: {istiod: [v1.27.0]}}"), plan.Overrides{}, "spec.scenarios[0].matrix.istiod: istiod takes no part in scenario rollback-window with the provider embedded; the components there are argo-rollouts, kubernetes, kube-controller-manager"},
-		"more pods than a node takes":               {drillOn("{provider: kind}", rollback), plan.Overrides{Set: []string{"replicas=48"}}, "replicas: up to 96 pods at a time, and 1 node(s) of provider kind take 95"},
-		"as many pods as a node takes":              {drillOn("{provider: kind}", rollback), plan.Overrides{Set: []string{"replicas=47"}}, ""},
-		"more pods than a worker takes":             {drillOn("{provider: kind, workers: 1}", rollback), plan.Overrides{Set: []string{"replicas=48"}}, "1 node(s) of provider kind take 95"},
-		"two workers take more":                     {drillOn("{provider: kind, workers: 2}", rollback), plan.Overrides{Set: []string{"replicas=48"}}, ""},
-		"simulated nodes take any":                  {drillOn("{provider: embedded}", rollback), plan.Overrides{Set: []string{"replicas=400"}}, ""},
-		"an update with its surge":                  {drillOn("{provider: kind}", "{name: rolling-update, params: {replicas: 80, maxSurge: 20%}}"), plan.Overrides{}, "replicas: up to 96 pods at a time"},
-		"the least surge of as many":                {drillOn("{provider: kind}", "{name: rolling-update, params: {replicas: 80, maxSurge: 1}}"), plan.Overrides{}, ""},
-		"more surge than there are pods to replace": {drillOn("{provider: kind}", "{name: rolling-update, params: {replicas: 4, maxSurge: 500}}"), plan.Overrides{}, ""},
+		"an option for an image": {drillOn("{provider: kind}", restart),
+			plan.Overrides{NodeImage: "--privileged"}, `--node-image: "--privileged" is no image of nodes`},
+		"an image for simulated nodes": {drillOn("{provider: embedded, nodeImage: build}", restart),
+			plan.Overrides{}, "d.yaml:5: spec.cluster.nodeImage: means nothing to the provider embedded"},
+		"workers of simulated nodes": {drillOn("{provider: embedded, workers: 2}", restart),
+			plan.Overrides{}, "d.yaml:5: spec.cluster.workers: means nothing to the provider embedded"},
+		"simulated nodes on real ones": {drillOn("{provider: kind, nodes: 2}", restart),
+			plan.Overrides{}, "d.yaml:5: spec.cluster.nodes: means nothing to the provider kind"},
+		"an image, and another provider by flag": {drillOn("{provider: kind, nodeImage: build}", restart),
+			plan.Overrides{Provider: "embedded"}, ""},
+		"sources of Kubernetes for real nodes": {drillOn("{provider: kind}", restart),
+			plan.Overrides{Kubernetes: "./k@v1.37.2"}, "--kubernetes ./k@v1.37.2: provider kind runs a release of Kubernetes"},
+		"istiod where there is none": {drillOn("{provider: embedded}", "{name: rollback-window, matrix: {istiod: [v1.27.0]}}"),
+			plan.Overrides{}, "spec.scenarios[0].matrix.istiod: istiod takes no part in scenario rollback-window with the provider embedded; the components there are argo-rollouts, kubernetes, kube-controller-manager"},
+		"more pods than a node takes": {drillOn("{provider: kind}", rollback),
+			plan.Overrides{Set: []string{"replicas=48"}}, "replicas: up to 96 pods at a time, and 1 node(s) of provider kind take 95"},
+		"as many pods as a node takes": {drillOn("{provider: kind}", rollback), plan.Overrides{Set: []string{"replicas=47"}}, ""},
+		"more pods than a worker takes": {drillOn("{provider: kind, workers: 1}", rollback),
+			plan.Overrides{Set: []string{"replicas=48"}}, "1 node(s) of provider kind take 95"},
+		"two workers take more":    {drillOn("{provider: kind, workers: 2}", rollback), plan.Overrides{Set: []string{"replicas=48"}}, ""},
+		"simulated nodes take any": {drillOn("{provider: embedded}", rollback), plan.Overrides{Set: []string{"replicas=400"}}, ""},
+		"an update with its surge": {drillOn("{provider: kind}",
+			"{name: rolling-update, params: {replicas: 80, maxSurge: 20%}}"), plan.Overrides{}, "replicas: up to 96 pods at a time"},
+		"the least surge of as many": {drillOn("{provider: kind}",
+			"{name: rolling-update, params: {replicas: 80, maxSurge: 1}}"), plan.Overrides{}, ""},
+		"more surge than there are pods to replace": {drillOn("{provider: kind}",
+			"{name: rolling-update, params: {replicas: 4, maxSurge: 500}}"), plan.Overrides{}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -24,7 +24,8 @@ func normalizeControllerManager(versions map[string]string) error {
 	}
 	for _, component := range []string{scenario.Kubernetes, scenario.ControllerManager} {
 		if dir, base := SplitVersion(versions[component]); dir != "" && base == "" {
-			return fmt.Errorf("%s=%s: which release is the directory based on? Say %s@v1.37.2 or the like, so that the version skew can be checked", component, dir, dir)
+			return fmt.Errorf("%s=%s: which release is the directory based on? Say %s@v1.37.2 or the like, so that the version skew can be checked",
+				component, dir, dir)
 		}
 	}
 	return checkSkew(server, manager)

@@ -35,7 +35,8 @@ func (f *Options) CheckDrillFile() error {
 		return nil
 	}
 	if info.Mode().IsRegular() {
-		if text, err := bounded.ReadFile(f.DrillFile, 16*bounded.MiB); err == nil && (len(text) == 0 || bytes.Contains(text, []byte(drillSummary))) {
+		if text, err := bounded.ReadFile(f.DrillFile, 16*bounded.MiB); err == nil &&
+			(len(text) == 0 || bytes.Contains(text, []byte(drillSummary))) {
 			return nil
 		}
 	}

@@ -30,7 +30,8 @@ func (s *Search) heading() string {
 }
 
 func (s *Search) printFault(page *report.Printer, n int, w Fault) {
-	page.Text(fmt.Sprintf("%d  ", n), fmt.Sprintf("%s after %s: %s", strings.ToUpper(strings.Join(w.Problems, ", ")), pluralize(w.moves, "move"), strings.Join(w.Script, ", ")))
+	page.Text(fmt.Sprintf("%d  ", n), fmt.Sprintf("%s after %s: %s", strings.ToUpper(strings.Join(w.Problems, ", ")),
+		pluralize(w.moves, "move"), strings.Join(w.Script, ", ")))
 	for _, text := range w.Descriptions {
 		page.Text("   ", text)
 	}
@@ -99,7 +100,8 @@ func (f Result) summary() string {
 		all = "all scripts, however long"
 	}
 	if len(f.Unmodeled) > 0 {
-		out = append(out, fmt.Sprintf("The model has not read %s, and answers for the nearest release that it has.", strings.Join(f.Unmodeled, " and ")))
+		out = append(out, fmt.Sprintf("The model has not read %s, and answers for the nearest release that it has.",
+			strings.Join(f.Unmodeled, " and ")))
 	}
 	if f.HitMemoryLimit {
 		out = append(out, "More moves would take too much memory.")

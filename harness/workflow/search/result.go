@@ -92,7 +92,8 @@ func (s *Search) findWorkarounds(w Fault) []string {
 	lastName := ""
 	versions := map[string]string{s.component: scenario.ModelVersion(s.latest())}
 	for _, v := range scenario.Variants(s.scenario.Defaults(), s.params) {
-		if v.Name != lastName && !slices.Contains([]string{"replicas", "steps", "partition"}, v.Name) && v.IsValid(s.scenario, versions) && !w.occursWith(v.Params) {
+		if v.Name != lastName && !slices.Contains([]string{"replicas", "steps", "partition"}, v.Name) &&
+			v.IsValid(s.scenario, versions) && !w.occursWith(v.Params) {
 			lastName = v.Name
 			out = append(out, v.Name+"="+v.NewValue)
 		}

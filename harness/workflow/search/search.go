@@ -50,11 +50,13 @@ func (f *Options) limits(q target) (map[string]float64, error) {
 		name, text, given := strings.Cut(guard, "=")
 		limit, known := q.all[name]
 		if !known {
-			return nil, fmt.Errorf("--guard %s: unknown%s, expected one of %s", guard, suggest.Hint(name, q.names()), strings.Join(q.names(), ", "))
+			return nil, fmt.Errorf("--guard %s: unknown%s, expected one of %s", guard, suggest.Hint(name, q.names()),
+				strings.Join(q.names(), ", "))
 		}
 		if given {
 			var err error
-			if limit, err = strconv.ParseFloat(text, 64); err != nil || !(limit >= 0) || slices.Contains([]string{rolloutsearch.ViolationStuck, rolloutsearch.ViolationOpposite, workload.OutageGuard}, name) {
+			if limit, err = strconv.ParseFloat(text, 64); err != nil || !(limit >= 0) ||
+				slices.Contains([]string{rolloutsearch.ViolationStuck, rolloutsearch.ViolationOpposite, workload.OutageGuard}, name) {
 				return nil, fmt.Errorf("--guard %s: %q is no limit of %s, expected such as %s=2", guard, text, name, q.exampleGuard)
 			}
 		}

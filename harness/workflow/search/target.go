@@ -105,12 +105,14 @@ func rulesOf(version string) rollouts.Rules {
 }
 
 func (w *Fault) add(what, description string, basis ...rollouts.Basis) {
-	w.Problems, w.Descriptions, w.Basis = appendUnique(w.Problems, what), appendUnique(w.Descriptions, description), appendUnique(w.Basis, formatBasis(basis...)...)
+	w.Problems, w.Descriptions, w.Basis = appendUnique(w.Problems, what), appendUnique(w.Descriptions, description),
+		appendUnique(w.Basis, formatBasis(basis...)...)
 }
 
 func workloadTarget(of scenario.Scenario) target {
 	return target{scenario: of, component: scenario.Kubernetes, title: "Kubernetes", isModeled: modeledBy(statefulset.RulesFor),
-		all: scripted.DefaultSearchLimits(), defaults: scripted.DefaultSearchLimits(), exampleGuard: workload.Shortfall, name: (*Search).manifest, find: findInWorkload}
+		all: scripted.DefaultSearchLimits(), defaults: scripted.DefaultSearchLimits(), exampleGuard: workload.Shortfall,
+		name: (*Search).manifest, find: findInWorkload}
 }
 
 func findInWorkload(ctx context.Context, s *Search) Result {

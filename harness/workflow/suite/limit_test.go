@@ -108,7 +108,8 @@ func runSuite(root string) error {
 		return err
 	}
 	e := &engine.Engine{
-		Results: root, Builder: &toolchain.Builder{}, Clock: clock.RealClock{}, Progress: func(p engine.Progress) { fmt.Fprintln(os.Stderr, p.Cell, p.Text) },
+		Results: root, Builder: &toolchain.Builder{}, Clock: clock.RealClock{},
+		Progress: func(p engine.Progress) { fmt.Fprintln(os.Stderr, p.Cell, p.Text) },
 		Provider: func(_ plan.Cell, parts engine.Artifacts) (cluster.Provider, error) {
 			return providers.New(cluster.Embedded, providers.Config{Root: filepath.Join(root, "clusters"), Artifacts: parts})
 		},

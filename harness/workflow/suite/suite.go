@@ -114,7 +114,8 @@ func spec(ctx ginkgo.SpecContext, runs *Scheduler, cell plan.Cell) {
 	results := runs.wait(ctx, cell)
 	for _, r := range results {
 		if r.Err == nil {
-			ginkgo.AddReportEntry(fmt.Sprintf("verdict %d", r.Repetition), string(r.Outcome.Run.Verdict.Outcome), ginkgo.ReportEntryVisibilityFailureOrVerbose)
+			ginkgo.AddReportEntry(fmt.Sprintf("verdict %d", r.Repetition), string(r.Outcome.Run.Verdict.Outcome),
+				ginkgo.ReportEntryVisibilityFailureOrVerbose)
 		}
 	}
 	if failures := failuresOf(results); len(failures) > 0 {

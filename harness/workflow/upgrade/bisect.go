@@ -189,7 +189,9 @@ func (f *BisectOptions) inferComponent(d *drills.Drill) error {
 		}
 	}
 	slices.Sort(names)
-	tested := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == "kubernetes" || name == "kube-controller-manager" })
+	tested := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		return name == "kubernetes" || name == "kube-controller-manager"
+	})
 	switch {
 	case len(tested) == 1:
 		f.Component = tested[0]
@@ -209,7 +211,8 @@ func releasesInRange(ctx context.Context, f *BisectOptions) ([]string, error) {
 	}
 	for _, v := range []struct{ flag, version string }{{"--good", f.Good}, {"--bad", f.Bad}} {
 		if !slices.Contains(all, v.version) {
-			return nil, exit.UsageError(fmt.Errorf("%s: %s %s is not to be had%s; there are %s", v.flag, f.Component, v.version, suggest.Hint(v.version, all), strings.Join(all, ", ")))
+			return nil, exit.UsageError(fmt.Errorf("%s: %s %s is not to be had%s; there are %s", v.flag,
+				f.Component, v.version, suggest.Hint(v.version, all), strings.Join(all, ", ")))
 		}
 	}
 	return slices.DeleteFunc(all, func(v string) bool { return semver.Compare(v, f.Good) < 0 || semver.Compare(f.Bad, v) < 0 }), nil

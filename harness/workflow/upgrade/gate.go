@@ -97,7 +97,8 @@ func warnOfOtherKubernetes(stderr io.Writer, runs []report.RunData, p *plan.Plan
 		recorded := lookup.KubernetesVersion(r.Header)
 		if !slices.ContainsFunc(p.Cells, func(c plan.Cell) bool { return c.Versions[scenario.Kubernetes] == recorded }) {
 			progress.PrintError(stderr, fmt.Sprintf("warning: the baselines were recorded on Kubernetes %s, and this gate runs on %s; "+
-				"to rule out Kubernetes as the cause of a difference, add --kubernetes %[1]s", recorded, p.Cells[0].Versions[scenario.Kubernetes]))
+				"to rule out Kubernetes as the cause of a difference, add --kubernetes %[1]s", recorded,
+				p.Cells[0].Versions[scenario.Kubernetes]))
 			return
 		}
 	}

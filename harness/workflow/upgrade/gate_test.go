@@ -75,7 +75,8 @@ func TestBaselinesOfACellHaveOneKubernetesVersion(t *testing.T) {
 			p := &plan.Plan{Cells: []plan.Cell{{Versions: map[string]string{"kubernetes": c.cell}}}}
 			var runs []compare.JudgedRun
 			for _, v := range c.recorded {
-				runs = append(runs, compare.JudgedRun{Header: recording.Header{Components: []recording.Component{{Name: "kubernetes", Version: v}}}})
+				runs = append(runs,
+					compare.JudgedRun{Header: recording.Header{Components: []recording.Component{{Name: "kubernetes", Version: v}}}})
 			}
 			got := lookup.MatchRuns(runs, p.Cells)
 			if !slices.Equal(got, c.want) {

@@ -120,7 +120,8 @@ func (f *Gate) planUpgrade(beside *drills.Drill) (*plan.Plan, error) {
 	d := drills.ForScenario(name)
 	o := plan.Overrides{
 		Set:      []string{"from=" + f.From, "to=" + f.To},
-		Versions: f.Versions, Kubernetes: f.Kubernetes, Provider: f.Provider, NodeImage: f.NodeImage, Repeat: f.Repeat, Parallel: f.Parallel,
+		Versions: f.Versions, Kubernetes: f.Kubernetes, Provider: f.Provider, NodeImage: f.NodeImage,
+		Repeat: f.Repeat, Parallel: f.Parallel,
 		DefaultKubernetes: f.DefaultKubernetes,
 	}
 	if f.Component == scenario.Kubernetes {
@@ -148,7 +149,8 @@ func intermediateReleases(from, to string) []string {
 	newest := map[string]string{}
 	for _, v := range toolchain.ByName(scenario.Kubernetes).Known {
 		minor := semver.MajorMinor(v)
-		between := isNewer(minor, semver.MajorMinor(scenario.ModelVersion(from))) && isNewer(semver.MajorMinor(scenario.ModelVersion(to)), minor)
+		between := isNewer(minor, semver.MajorMinor(scenario.ModelVersion(from))) &&
+			isNewer(semver.MajorMinor(scenario.ModelVersion(to)), minor)
 		if between && (newest[minor] == "" || isNewer(v, newest[minor])) {
 			newest[minor] = v
 		}

@@ -75,8 +75,10 @@ func (p *Params) Check(runner.Environment) error {
 	switch {
 	case p.PreviewReplicaCount > p.Replicas:
 		return scenario.NewFieldError("previewReplicaCount", "%d is more than the %d replicas", p.PreviewReplicaCount, p.Replicas)
-	case p.Variant == VariantSupersededApproved && (p.PreviewReplicaCount == 0 || p.PreviewReplicaCount == p.Replicas || p.Approval != ApprovalManual):
-		return scenario.NewFieldError("course", "%s needs a preview that is smaller than replicas, and approval: %s", p.Variant, ApprovalManual)
+	case p.Variant == VariantSupersededApproved && (p.PreviewReplicaCount == 0 || p.PreviewReplicaCount == p.Replicas ||
+		p.Approval != ApprovalManual):
+		return scenario.NewFieldError("course", "%s needs a preview that is smaller than replicas, and approval: %s",
+			p.Variant, ApprovalManual)
 	case p.PromoteEarly && p.Approval != ApprovalTimed:
 		return scenario.NewFieldError("promoteEarly", "goes with approval: %s only", ApprovalTimed)
 	case p.PromoteFull && p.Variant != VariantRollback:
@@ -86,7 +88,8 @@ func (p *Params) Check(runner.Environment) error {
 	case p.MissingPods > p.Replicas:
 		return scenario.NewFieldError("missingPods", "%d is more than the %d replicas", p.MissingPods, p.Replicas)
 	case p.Variant == VariantRetry && p.AbortScaleDownDelay > 0 && p.AbortScaleDownDelay < minAbortDelay:
-		return scenario.NewFieldError("abortScaleDownDelaySeconds", "%d may be over before the retry, expected 0 or at least %d", p.AbortScaleDownDelay, minAbortDelay)
+		return scenario.NewFieldError("abortScaleDownDelaySeconds", "%d may be over before the retry, expected 0 or at least %d",
+			p.AbortScaleDownDelay, minAbortDelay)
 	}
 	return nil
 }

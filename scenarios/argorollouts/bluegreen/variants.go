@@ -54,11 +54,14 @@ func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 	plan := runner.PlanFromMoves(on, p.spec(), p.Quiet, setUp, drill)
 	// No guard detects a stuck rollback, because v2 still has all its pods.
 	if back := p.Variant == VariantRollback || p.Variant == VariantRollbackEarly; back && plan.Rows[len(plan.Rows)-1].Active != runner.V1 {
-		plan.Notes = append(plan.Notes, "the rollback is stuck, whatever the guards say: the active Service stays with v2, the version that is fled")
+		plan.Notes = append(plan.Notes,
+			"the rollback is stuck, whatever the guards say: the active Service stays with v2, the version that is fled")
 	}
 	// These variants need the old ReplicaSet to outlast the moves. Allow two seconds per move.
-	if minDelay := 2 * len(drill); p.ScaleDownDelay < minDelay && slices.Contains([]string{VariantSuperseded, VariantSupersededApproved, VariantRollbackEarly, VariantForwardAgain}, p.Variant) {
-		plan.ValidationErr = scenario.NewFieldError("scaleDownDelaySeconds", "%d may be over before the moves of course %s are, expected at least %d", p.ScaleDownDelay, p.Variant, minDelay)
+	if minDelay := 2 * len(drill); p.ScaleDownDelay < minDelay &&
+		slices.Contains([]string{VariantSuperseded, VariantSupersededApproved, VariantRollbackEarly, VariantForwardAgain}, p.Variant) {
+		plan.ValidationErr = scenario.NewFieldError("scaleDownDelaySeconds",
+			"%d may be over before the moves of course %s are, expected at least %d", p.ScaleDownDelay, p.Variant, minDelay)
 	}
 	return plan
 }

@@ -83,11 +83,14 @@ func (p *AbortParams) Plan(on runner.Environment) *runner.RolloutPlan {
 func (p *AbortParams) timelineBeforeAbort(on runner.Environment) *Timeline {
 	c := NewTimeline(on.Rules, p.Model(p.AbortDelay))
 	c.RejectIf(p.Replicas < 1, "replicas", "expected at least 1: without pods there is nothing to abort")
-	c.RejectIf(p.Retry == RetryAtOnce && p.AbortDelay > 0 && p.AbortDelay < minDelayForImmediateRetry, "abortScaleDownDelaySeconds", "%d s are too short to retry in, expected at least %d", p.AbortDelay, minDelayForImmediateRetry)
+	c.RejectIf(p.Retry == RetryAtOnce && p.AbortDelay > 0 && p.AbortDelay < minDelayForImmediateRetry,
+		"abortScaleDownDelaySeconds", "%d s are too short to retry in, expected at least %d", p.AbortDelay, minDelayForImmediateRetry)
 	c.RejectIf(p.Again && p.Retry == RetryNone, "again", "wants a retry, expected retry: at-once or after")
 	c.UpdateToV2()
-	c.RejectIf(c.Machine.Status().FullyPromoted(), "steps", "%s never stops, so nothing is left to abort; expected a pause without end", p.Steps)
-	c.RejectIf(!c.Machine.Status().Paused, "steps", "with %s and %d replicas Argo Rollouts %s never gets to a pause", p.Steps, p.Replicas, on.Version)
+	c.RejectIf(c.Machine.Status().FullyPromoted(), "steps", "%s never stops, so nothing is left to abort; expected a pause without end",
+		p.Steps)
+	c.RejectIf(!c.Machine.Status().Paused, "steps", "with %s and %d replicas Argo Rollouts %s never gets to a pause",
+		p.Steps, p.Replicas, on.Version)
 	lose := func(field, version string, pods int) {
 		if has := c.ReplicaSetOf(version).Available; pods > 0 {
 			c.RejectIf(pods > has, field, "%d is more than the %d pods that %s has when the abort comes", pods, has, version)
@@ -107,7 +110,8 @@ const maxScaleDownLag = 10 * time.Second
 // the canary is kept once it has no traffic and v1 is fully available. The deadline annotation has
 // whole seconds, so the scale-down may come one second early.
 func addAbortClaims(p *runner.RolloutPlan, out *judge.Prediction) {
-	out.Claims = append(out.Claims, p.AbortStatusClaim("abort-status"), p.AbortEventsClaim("abort-events", rollouts.RuleBranchC, rollouts.RuleSubsetGuard))
+	out.Claims = append(out.Claims, p.AbortStatusClaim("abort-status"),
+		p.AbortEventsClaim("abort-events", rollouts.RuleBranchC, rollouts.RuleSubsetGuard))
 	for _, a := range []abortPhases{firstAbort, secondAbort} {
 		phase, ok := p.PhaseByTitle(a.delay)
 		if !ok || phase.Start.Size[runner.V2] == 0 || phase.Final().Size[runner.V2] > 0 {
@@ -115,13 +119,16 @@ func addAbortClaims(p *runner.RolloutPlan, out *judge.Prediction) {
 		}
 		wait := time.Duration(phase.FirstMove().Count) * time.Second
 		kept := judge.Within{
-			From: runner.NewCondition(runner.SeriesWeight, judge.Equal, 0), To: runner.NewCondition(runner.SizeSeries(runner.V2), judge.Equal, 0),
-			Min: wait - time.Second, Max: wait + maxScaleDownLag, Window: series.Window{From: a.command, To: a.delay},
+			From: runner.NewCondition(runner.SeriesWeight, judge.Equal, 0),
+			To:   runner.NewCondition(runner.SizeSeries(runner.V2), judge.Equal, 0),
+			Min:  wait - time.Second, Max: wait + maxScaleDownLag, Window: series.Window{From: a.command, To: a.delay},
 		}
 		if _, ok := p.PhaseByTitle(a.stableReady); ok {
-			kept.From, kept.Window.From = runner.NewCondition(runner.AvailableSeries(runner.V1), judge.GreaterEqual, p.Spec.Replicas), a.stableReady
+			kept.From, kept.Window.From = runner.NewCondition(runner.AvailableSeries(runner.V1), judge.GreaterEqual, p.Spec.Replicas),
+				a.stableReady
 		}
-		out.Claims = append(out.Claims, p.NewClaim(ClaimID(a.delay), fmt.Sprintf("v2 is kept for %s from when it gets nothing and v1 is whole", wait), kept,
-			rollouts.RuleAbortDelay, rollouts.RuleDelaysAbort, rollouts.RuleDeadlines))
+		out.Claims = append(out.Claims,
+			p.NewClaim(ClaimID(a.delay), fmt.Sprintf("v2 is kept for %s from when it gets nothing and v1 is whole", wait), kept,
+				rollouts.RuleAbortDelay, rollouts.RuleDelaysAbort, rollouts.RuleDeadlines))
 	}
 }

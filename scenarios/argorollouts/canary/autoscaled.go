@@ -43,7 +43,8 @@ func (AutoscaledScenario) Summary() string {
 // after scaling.
 func (AutoscaledScenario) Defaults() any {
 	p := &AutoscaledParams{Params: DefaultParams(), MinReplicas: 1, MaxReplicas: 40, Load: 950, NewLoad: 1520, When: LoadWhilePaused}
-	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(30), rolloutspec.PauseIndefinitely()}
+	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(30),
+		rolloutspec.PauseIndefinitely()}
 	return p
 }
 
@@ -69,10 +70,13 @@ func (p *AutoscaledParams) Adapt(given func(param string) bool) (notes []string)
 // the HPA syncs.
 func (p *AutoscaledParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	c := p.simulate(on.Rules)
-	c.RejectIf(c.Machine.Status().Stable != runner.V2 || c.Machine.HasUnavailablePods(runner.V2), "steps", "with %s and %d replicas the update does not come to its end", p.Steps, p.Replicas)
+	c.RejectIf(c.Machine.Status().Stable != runner.V2 || c.Machine.HasUnavailablePods(runner.V2), "steps",
+		"with %s and %d replicas the update does not come to its end", p.Steps, p.Replicas)
 	plan := p.BuildPlan(c.Timeline, func(plan *runner.RolloutPlan, out *judge.Prediction) { p.addHPAPrediction(plan, on, out) })
 	if d := estimateHPADuration(plan); d > hpa.StabilizationWindow-time.Minute && plan.ValidationErr == nil {
-		plan.ValidationErr = scenario.NewFieldError("ramp", "the run would take %s, expected a minute less than the %s after which the autoscaler forgets what it proposed", d.Round(time.Second), hpa.StabilizationWindow)
+		plan.ValidationErr = scenario.NewFieldError("ramp",
+			"the run would take %s, expected a minute less than the %s after which the autoscaler forgets what it proposed",
+			d.Round(time.Second), hpa.StabilizationWindow)
 	}
 	return plan
 }
@@ -80,16 +84,20 @@ func (p *AutoscaledParams) Plan(on runner.Environment) *runner.RolloutPlan {
 // Check validates the parameters. The HPA must be stable at the initial replica count.
 func (p *AutoscaledParams) Check(on runner.Environment) error {
 	if _, timed := p.Steps.WithIndefinitePauses(); timed != nil {
-		return scenario.NewFieldError("steps", "%s: a pause with an end may be over before the autoscaler looks, expected pauses without one", p.Steps)
+		return scenario.NewFieldError("steps",
+			"%s: a pause with an end may be over before the autoscaler looks, expected pauses without one", p.Steps)
 	}
 	if rollouts.Routing(p.Routing) == rollouts.RoutingNone {
 		return scenario.NewFieldError("routing", "%q leaves no weight to hold against pods, expected services or subsets", p.Routing)
 	}
 	if p.Replicas < p.MinReplicas || p.Replicas > p.MaxReplicas {
-		return scenario.NewFieldError("replicas", "%d is outside the autoscaler's bounds, expected %d to %d", p.Replicas, p.MinReplicas, p.MaxReplicas)
+		return scenario.NewFieldError("replicas", "%d is outside the autoscaler's bounds, expected %d to %d",
+			p.Replicas, p.MinReplicas, p.MaxReplicas)
 	}
 	if n := p.initialHPA().SyncExternal(autoscaling.ExternalLoad(p.Load), p.Replicas).Current; n != p.Replicas {
-		return scenario.NewFieldError("load", "at %d %% the autoscaler makes %d of %d replicas before the update begins, expected a load at which it rests", p.Load, n, p.Replicas)
+		return scenario.NewFieldError("load",
+			"at %d %% the autoscaler makes %d of %d replicas before the update begins, expected a load at which it rests",
+			p.Load, n, p.Replicas)
 	}
 	if p.Quiet.Std() < 2*autoscaling.SyncPeriod {
 		return scenario.NewFieldError("quiet", "%s has hardly a sync in it, expected at least %s", p.Quiet, 2*autoscaling.SyncPeriod)

@@ -38,12 +38,15 @@ func (p *AutoscaledParams) addHPAPrediction(plan *runner.RolloutPlan, on runner.
 	out.Model += ", autoscaler " + rules.Tag()
 	out.Notes = append(out.Notes, stubMetricsNote)
 	out.Definitions = append(out.Definitions, p.definitions()...)
-	out.Claims = append(out.Claims, plan.SequenceClaim("replicas", "spec.replicas takes exactly these values, in this order", runner.SeriesReplicas, rollouts.RuleScaleStatus, rollouts.RuleScaling))
+	out.Claims = append(out.Claims,
+		plan.SequenceClaim("replicas", "spec.replicas takes exactly these values, in this order", runner.SeriesReplicas,
+			rollouts.RuleScaleStatus, rollouts.RuleScaling))
 	out.Claims = slices.Concat(out.Claims, earlyWeightClaims(plan), hpaClaims(plan, k))
 	// The HPA counts the pods of both versions as the current size, so it can overshoot.
 	worst := float64(max(0, slices.Max(plan.Sequence(func(r rollouts.Row) int { return r.Replicas }))-p.neededReplicas()))
 	out.Guards = append(out.Guards, judge.Guard{
-		ID: ExcessReplicas, Sentence: excessDescription, Basis: k.SourceRefs(hpa.RuleStatusSize), Series: ExcessReplicas, Limit: on.Guards[ExcessReplicas], Expected: &worst, Window: plan.DrillWindow(),
+		ID: ExcessReplicas, Sentence: excessDescription, Basis: k.SourceRefs(hpa.RuleStatusSize),
+		Series: ExcessReplicas, Limit: on.Guards[ExcessReplicas], Expected: &worst, Window: plan.DrillWindow(),
 	})
 	out.Chart.Panels = append([]judge.Panel{{Title: "replicas", Unit: "pods", Lines: []judge.Line{
 		{Series: runner.SeriesReplicas, Label: "spec.replicas"}, {Series: autoscaling.DesiredReplicas, Label: "wanted by the autoscaler"},
@@ -52,10 +55,14 @@ func (p *AutoscaledParams) addHPAPrediction(plan *runner.RolloutPlan, on runner.
 
 func (p *AutoscaledParams) definitions() []series.Definition {
 	return append(autoscaling.Definitions(autoscaling.HeartbeatValue),
-		autoscaling.DefineSeries(AverageLoad, "load of a pod as the autoscaler computed it", autoscaling.MetricValue(autoscaling.AverageLoadValue)),
-		series.Definition{Name: ExcessReplicas, Unit: "pods", Doc: "replicas above those that the greater load needs", Derive: &series.Derived{
-			Inputs: []string{runner.SeriesReplicas}, Value: func(in []float64) float64 { return max(0, in[0]-float64(p.neededReplicas())) },
-		}},
+		autoscaling.DefineSeries(AverageLoad, "load of a pod as the autoscaler computed it",
+			autoscaling.MetricValue(autoscaling.AverageLoadValue)),
+		series.Definition{Name: ExcessReplicas, Unit: "pods", Doc: "replicas above those that the greater load needs",
+			Derive: &series.Derived{
+				Inputs: []string{runner.SeriesReplicas}, Value: func(in []float64) float64 {
+					return max(0, in[0]-float64(p.neededReplicas()))
+				},
+			}},
 	)
 }
 
@@ -71,7 +78,8 @@ func earlyWeightClaims(p *runner.RolloutPlan) []judge.Claim {
 	phases := p.Phases()
 	phases = phases[slices.IndexFunc(phases, func(l rollouts.ScriptPhase) bool { return l.Title == stepLoad }):]
 	size := phases[0].Final().Size[runner.V1]
-	check := judge.Extremum{Of: runner.SeriesWeight, While: runner.NewCondition(runner.AvailableSeries(runner.V1), judge.Less, size), Window: series.Window{From: stepLoad}}
+	check := judge.Extremum{Of: runner.SeriesWeight, While: runner.NewCondition(runner.AvailableSeries(runner.V1), judge.Less, size),
+		Window: series.Window{From: stepLoad}}
 	for _, phase := range phases {
 		if phase.FirstMove().Version == runner.V1 || phase.Final().Available[runner.V1] >= size {
 			break
@@ -81,7 +89,8 @@ func earlyWeightClaims(p *runner.RolloutPlan) []judge.Claim {
 	if check.Window.To == "" {
 		return nil
 	}
-	return []judge.Claim{p.NewClaim("early", fmt.Sprintf("the greatest canary weight from the new load on while v1 has fewer than its %d pods available", size), check,
+	return []judge.Claim{p.NewClaim("early",
+		fmt.Sprintf("the greatest canary weight from the new load on while v1 has fewer than its %d pods available", size), check,
 		rollouts.RuleStableGuard, rollouts.RuleSubsetGuard, rollouts.RuleAtDesired, rollouts.RuleSetWeight)}
 }
 

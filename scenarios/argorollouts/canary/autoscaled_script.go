@@ -24,7 +24,8 @@ type hpaScript struct {
 
 // Script deploys v1, creates the HPA and applies the planned moves.
 func (AutoscaledScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	s := &hpaScript{AutoscaledParams: params.(*AutoscaledParams), Executor: runner.NewExecutor(params, st), readings: autoscaling.ExternalMetricsStub{Driver: st}}
+	s := &hpaScript{AutoscaledParams: params.(*AutoscaledParams), Executor: runner.NewExecutor(params, st),
+		readings: autoscaling.ExternalMetricsStub{Driver: st}}
 	s.SendOverride = s.sendMove
 	return s.readings.RunWith(ctx, s.Load, func(ctx context.Context) error {
 		return s.Run(ctx, runner.ScriptStep{Name: "autoscale", Do: s.createHPA})

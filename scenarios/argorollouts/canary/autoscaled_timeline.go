@@ -30,7 +30,8 @@ type hpaTimeline struct {
 }
 
 func (p *AutoscaledParams) simulate(rules rollouts.Rules) *hpaTimeline {
-	c := &hpaTimeline{Timeline: NewTimeline(rules, p.Model(-1)), autoscaler: p.initialHPA().SyncExternal(autoscaling.ExternalLoad(p.Load), p.Replicas), load: autoscaling.ExternalLoad(p.Load)}
+	c := &hpaTimeline{Timeline: NewTimeline(rules, p.Model(-1)),
+		autoscaler: p.initialHPA().SyncExternal(autoscaling.ExternalLoad(p.Load), p.Replicas), load: autoscaling.ExternalLoad(p.Load)}
 	c.applyAndSync(PhaseUpdate, rollouts.Deploy(runner.V2))
 	if p.When != LoadWhileScaling {
 		c.grow(PhaseV2Ready, runner.V2)
@@ -84,7 +85,9 @@ func (c *hpaTimeline) growTo(name, version string, maxReady int) {
 	c.RampUp(name, version, maxReady)
 	for _, r := range c.Result().Rows[before:] {
 		n := c.autoscaler.SyncExternal(c.load, r.Pods()).Current
-		c.RejectIf(n != c.autoscaler.Current, "steps", "while %s there are %d pods, at which the autoscaler makes %d of %d replicas: the rest would depend on when it looks", name, r.Pods(), n, c.autoscaler.Current)
+		c.RejectIf(n != c.autoscaler.Current, "steps",
+			"while %s there are %d pods, at which the autoscaler makes %d of %d replicas: the rest would depend on when it looks",
+			name, r.Pods(), n, c.autoscaler.Current)
 	}
 	c.syncHPA()
 }
@@ -133,7 +136,8 @@ func (c *hpaTimeline) promoteIfPaused() bool {
 // hasPausesLeft reports whether any remaining step is a pause.
 func (c *hpaTimeline) hasPausesLeft() bool {
 	steps := c.Machine.Spec().Steps
-	return slices.ContainsFunc(steps[min(c.Machine.Status().Index, len(steps)):], func(s rollouts.CanaryStep) bool { return s.Pause != nil })
+	return slices.ContainsFunc(steps[min(c.Machine.Status().Index, len(steps)):],
+		func(s rollouts.CanaryStep) bool { return s.Pause != nil })
 }
 
 // isUserCommand reports whether the move is a deployment of v2 or a promotion.

@@ -27,13 +27,17 @@ func commonClaims(p *runner.RolloutPlan) (out []judge.Claim) {
 		out = append(out, selectorClaims(p, phases)...)
 	}
 	if !p.IsBasicCanary() {
-		out = append(out, p.FinalValueClaim("final-weight", "the canary weight at the end", runner.SeriesWeight, rollouts.RuleBranchC, rollouts.RuleBranchB, rollouts.RuleStableGuard))
+		out = append(out, p.FinalValueClaim("final-weight", "the canary weight at the end", runner.SeriesWeight,
+			rollouts.RuleBranchC, rollouts.RuleBranchB, rollouts.RuleStableGuard))
 	}
 	out = append(out, p.PromotionClaim(),
-		p.NewClaim("final-phase", "the phase at the end", judge.Final{Of: runner.SeriesPhase, Want: series.Text(p.Final().Phase), Window: p.DrillWindow()}, rollouts.RulePhase),
-		p.FinalValueClaim("final-promoted", p.Final().Current+" is the stable version at the end (1 = yes)", runner.SeriesPromoted, rollouts.RulePromote))
+		p.NewClaim("final-phase", "the phase at the end",
+			judge.Final{Of: runner.SeriesPhase, Want: series.Text(p.Final().Phase), Window: p.DrillWindow()}, rollouts.RulePhase),
+		p.FinalValueClaim("final-promoted", p.Final().Current+" is the stable version at the end (1 = yes)",
+			runner.SeriesPromoted, rollouts.RulePromote))
 	if len(p.Spec.Steps) > 0 {
-		out = append(out, p.FinalValueClaim("final-index", "the step index at the end", runner.SeriesStepIndex, rollouts.RulePromote, rollouts.RuleRemoveAbort))
+		out = append(out, p.FinalValueClaim("final-index", "the step index at the end", runner.SeriesStepIndex,
+			rollouts.RulePromote, rollouts.RuleRemoveAbort))
 	}
 	return append(out, steadyStateClaims(p)...)
 }
@@ -45,9 +49,11 @@ func phaseClaims(p *runner.RolloutPlan, phase rollouts.ScriptPhase) (out []judge
 	if mv := phase.FirstMove(); mv.Act == rollouts.ActElapse && mv.Version == "" {
 		return nil
 	}
-	for _, what := range [][3]string{{"weights", "the canary weight", runner.SeriesWeight}, {"v2", "the size of v2", runner.SizeSeries(runner.V2)}, {"v1", "the size of v1", runner.SizeSeries(runner.V1)}} {
+	for _, what := range [][3]string{{"weights", "the canary weight", runner.SeriesWeight},
+		{"v2", "the size of v2", runner.SizeSeries(runner.V2)}, {"v1", "the size of v1", runner.SizeSeries(runner.V1)}} {
 		if check := p.SequenceCheck(phase.Trace, runner.StepWindow(phase.Title), what[2]); len(check.Want) > 1 {
-			claim := p.NewClaim(ClaimID(phase.Title)+"-"+what[0], fmt.Sprintf("in the step %q %s takes exactly these values", phase.Title, what[1]), check, p.SizeRules()...)
+			claim := p.NewClaim(ClaimID(phase.Title)+"-"+what[0],
+				fmt.Sprintf("in the step %q %s takes exactly these values", phase.Title, what[1]), check, p.SizeRules()...)
 			if check.Of == runner.SeriesWeight {
 				claim.Basis = p.WeightSourceRefs(phase.Trace)
 			}
@@ -77,7 +83,8 @@ func selectorClaims(p *runner.RolloutPlan, phases []rollouts.ScriptPhase) (out [
 	if slices.ContainsFunc(p.Rows, func(r rollouts.Row) bool { return r.Abort }) {
 		check.Max = judge.Unbounded
 	}
-	return append(out, p.NewClaim("switches", "how often the controller moves a Service's selector", check, rollouts.RuleServices, rollouts.RuleCanaryService, rollouts.RuleServiceBack))
+	return append(out, p.NewClaim("switches", "how often the controller moves a Service's selector", check,
+		rollouts.RuleServices, rollouts.RuleCanaryService, rollouts.RuleServiceBack))
 }
 
 // maxIdleReconciles is how many reconciles are allowed during the quiet period. It covers those of
@@ -88,13 +95,17 @@ const maxIdleReconciles = 15
 // model predicts a reconcile loop, it claims the loop instead.
 func steadyStateClaims(p *runner.RolloutPlan) []judge.Claim {
 	quiet := p.UnchangedClaim("quiet", "nothing moves after the end", p.ProgressSeries()...)
-	grows := judge.Growth{Of: seriesReconcileCount, Max: maxIdleReconciles, For: p.Quiet, Alive: runner.SeriesControllerCPU, MaxSilence: runner.MaxSilence, Window: runner.StepWindow(runner.StepQuiet)}
+	grows := judge.Growth{Of: seriesReconcileCount, Max: maxIdleReconciles, For: p.Quiet, Alive: runner.SeriesControllerCPU,
+		MaxSilence: runner.MaxSilence, Window: runner.StepWindow(runner.StepQuiet)}
 	if p.IsHotLooping() {
 		grows.Min, grows.Max, grows.For = runner.MinSelectorFlaps, judge.Unbounded, 0
-		return []judge.Claim{quiet, p.FlappingClaim("restless", grows.Window), p.NewClaim("reconciles", "and passes over the Rollout as often", grows, rollouts.RuleCanaryService, rollouts.RuleServiceBack)}
+		return []judge.Claim{quiet, p.FlappingClaim("restless", grows.Window),
+			p.NewClaim("reconciles", "and passes over the Rollout as often", grows, rollouts.RuleCanaryService, rollouts.RuleServiceBack)}
 	}
-	return []judge.Claim{quiet, p.UnchangedClaim("unwritten", "no object of the Rollout is written after the end", WriteSeries(p, runner.Rollouts, runner.ReplicaSets)...), {
-		ID: "reconciles", Sentence: "the controller passes over the Rollout a few times at most after the end", Basis: []string{"no rule of the model wakes it"}, Check: grows,
+	return []judge.Claim{quiet, p.UnchangedClaim("unwritten", "no object of the Rollout is written after the end",
+		WriteSeries(p, runner.Rollouts, runner.ReplicaSets)...), {
+		ID: "reconciles", Sentence: "the controller passes over the Rollout a few times at most after the end",
+		Basis: []string{"no rule of the model wakes it"}, Check: grows,
 	}}
 }
 
@@ -124,10 +135,11 @@ func definitions(p *runner.RolloutPlan) []series.Definition {
 	}}}
 	for _, name := range WriteSeries(p, runner.Rollouts, runner.ReplicaSets) {
 		resource := strings.TrimPrefix(name, writeSeriesPrefix)
-		out = append(out, series.Definition{Name: name, Doc: "last written version of " + resource, Object: &series.FromObject{Resource: resource, Value: func(v *series.View) (series.Value, bool) {
-			n, err := strconv.ParseFloat(v.Metadata.ResourceVersion, 64)
-			return series.Number(n), err == nil
-		}}})
+		out = append(out, series.Definition{Name: name, Doc: "last written version of " + resource,
+			Object: &series.FromObject{Resource: resource, Value: func(v *series.View) (series.Value, bool) {
+				n, err := strconv.ParseFloat(v.Metadata.ResourceVersion, 64)
+				return series.Number(n), err == nil
+			}}})
 	}
 	return out
 }

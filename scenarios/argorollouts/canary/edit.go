@@ -56,7 +56,8 @@ func (p *EditParams) Check(on runner.Environment) error {
 	case p.Edit == EditReplicas && p.NewReplicas > 0 && p.NewReplicas < p.MinPodsPerReplicaSet:
 		return scenario.NewFieldError("newReplicas", "%d is less than minPodsPerReplicaSet", p.NewReplicas)
 	case p.Edit == EditReplicas && p.DynamicStableScale:
-		return scenario.NewFieldError("dynamicStableScale", "does not go with edit: %s: both ReplicaSets would change their sizes at once", EditReplicas)
+		return scenario.NewFieldError("dynamicStableScale", "does not go with edit: %s: both ReplicaSets would change their sizes at once",
+			EditReplicas)
 	case p.ScaleBack && p.Edit != EditReplicas:
 		return scenario.NewFieldError("scaleBack", "goes with edit: %s only", EditReplicas)
 	case p.Edit == EditSteps && len(p.NewSteps) > 0:
@@ -73,7 +74,8 @@ func (p *EditParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	} else if p.ScaleBack {
 		back = p.scaleMoves(p.Replicas)
 	}
-	return runner.PlanFromMoves(on, p.Spec(), p.Quiet, nil, p.MovesToFirstPause(runner.V2), edit, runner.PromoteEachPause(steps), p.WaitForScaleDown(), back)
+	return runner.PlanFromMoves(on, p.Spec(), p.Quiet, nil, p.MovesToFirstPause(runner.V2), edit,
+		runner.PromoteEachPause(steps), p.WaitForScaleDown(), back)
 }
 
 // scaleMoves returns moves that set spec.replicas and allow that many ready pods in both versions.

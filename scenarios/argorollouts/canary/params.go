@@ -17,7 +17,8 @@ import (
 // Base implements the shared methods of scenarios whose parameters embed Params.
 type Base struct{ runner.Base }
 
-var defaultGuards = runner.GuardSet{{Name: runner.Overload, Metric: runner.Overload}, {Name: runner.Missing, Metric: runner.MissingPercent}, {Name: "nowhere", Metric: runner.NoReadyPodTraffic}}
+var defaultGuards = runner.GuardSet{{Name: runner.Overload, Metric: runner.Overload},
+	{Name: runner.Missing, Metric: runner.MissingPercent}, {Name: "nowhere", Metric: runner.NoReadyPodTraffic}}
 
 func (Base) Guards() map[string]string { return defaultGuards.Descriptions() }
 
@@ -67,11 +68,13 @@ func (p *Params) checkBasic() error {
 		return nil
 	}
 	if p.DynamicStableScale {
-		return scenario.NewFieldError("dynamicStableScale", "does not go with routing: none, which always scales the stable ReplicaSet down")
+		return scenario.NewFieldError("dynamicStableScale",
+			"does not go with routing: none, which always scales the stable ReplicaSet down")
 	}
 	for i, step := range p.Steps {
 		if step.SetCanaryScale != nil {
-			return scenario.NewFieldError(fmt.Sprintf("steps[%d].setCanaryScale", i), "does not go with routing: none, where pods are the weights")
+			return scenario.NewFieldError(fmt.Sprintf("steps[%d].setCanaryScale", i),
+				"does not go with routing: none, where pods are the weights")
 		}
 	}
 	return nil

@@ -58,7 +58,8 @@ func (p *ProgressParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	c.RejectIf(p.Threshold == ThresholdPercent && p.Enough > 100, "enough", "%d %% is more than all pods", p.Enough)
 	c.RejectIf(p.Ready > p.Replicas, "ready", "%d is more than the %d replicas", p.Ready, p.Replicas)
 	c.AddPhase(PhaseUpdate, rollouts.Deploy(runner.V2))
-	c.RejectIf(p.Ready > c.ReplicaSetOf(runner.V2).Size, "ready", "%d is more than the %d pods that v2 has in its first step", p.Ready, c.ReplicaSetOf(runner.V2).Size)
+	c.RejectIf(p.Ready > c.ReplicaSetOf(runner.V2).Size, "ready", "%d is more than the %d pods that v2 has in its first step",
+		p.Ready, c.ReplicaSetOf(runner.V2).Size)
 	if p.Ready > 0 {
 		c.RampUp("some pods of v2 become ready", runner.V2, p.Ready)
 	}
@@ -74,7 +75,8 @@ func (p *ProgressParams) Plan(on runner.Environment) *runner.RolloutPlan {
 		c.RampUp("the others become ready", runner.V2, 0)
 	}
 	return p.BuildPlan(c, func(p *runner.RolloutPlan, out *judge.Prediction) {
-		out.Claims = append(out.Claims, p.AbortEventsClaim("abort-events", rollouts.RuleDeadlineAbort, rollouts.RuleBranchC), deadlineClaim(p))
+		out.Claims = append(out.Claims, p.AbortEventsClaim("abort-events", rollouts.RuleDeadlineAbort, rollouts.RuleBranchC),
+			deadlineClaim(p))
 	})
 }
 

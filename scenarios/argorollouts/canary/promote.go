@@ -25,7 +25,8 @@ const (
 
 // promoteCommands maps each value of PromoteParams.Command to its model action.
 var promoteCommands = map[string]rollouts.MoveKind{
-	"promote": rollouts.ActPromote, "promote-full": rollouts.ActPromoteFull, "skip-step": rollouts.ActSkipStep, "skip-all": rollouts.ActSkipAll,
+	"promote": rollouts.ActPromote, "promote-full": rollouts.ActPromoteFull, "skip-step": rollouts.ActSkipStep,
+	"skip-all": rollouts.ActSkipAll,
 }
 
 // PromoteScenario implements canary-promote: it sends one of the kubectl plugin's promote commands
@@ -40,7 +41,8 @@ func (PromoteScenario) Summary() string {
 
 func (PromoteScenario) Defaults() any {
 	p := &PromoteParams{Params: DefaultParams(), Command: "promote", When: PromoteWhilePaused, AbortDelay: 5}
-	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(60), rolloutspec.PauseIndefinitely()}
+	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(60),
+		rolloutspec.PauseIndefinitely()}
 	return p
 }
 
@@ -58,7 +60,9 @@ func (p *PromoteParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	case PromoteWhileScaling:
 		c.AddPhase("promote past the pause", rollouts.Do(rollouts.ActPromote))
 		rs := c.ReplicaSetOf(runner.V2)
-		c.RejectIf(rs.Size < rs.Available+2, "when", "scaling wants a step after the first pause that adds two pods at least; with %s and %d replicas it adds %d", p.Steps, p.Replicas, rs.Size-rs.Available)
+		c.RejectIf(rs.Size < rs.Available+2, "when",
+			"scaling wants a step after the first pause that adds two pods at least; with %s and %d replicas it adds %d",
+			p.Steps, p.Replicas, rs.Size-rs.Available)
 		c.AddPhase("one more pod of v2 becomes ready", rollouts.Ready(runner.V2, rs.Available+1))
 	case PromoteWhileAborted:
 		c.AddPhase("abort", rollouts.Do(rollouts.ActAbort))
@@ -75,7 +79,9 @@ func (p *PromoteParams) Plan(on runner.Environment) *runner.RolloutPlan {
 
 func addPromoteClaims(p *runner.RolloutPlan, out *judge.Prediction) {
 	if !p.IsBasicCanary() {
-		out.Claims = append(out.Claims, p.NewClaim("exposure", "the greatest canary weight while v2 lacks pods of its full size, and how many were available when it came",
-			p.ExposureCheck(runner.V2), rollouts.RuleBranchE, rollouts.RuleBranchF1, rollouts.RuleBranchF2, rollouts.RuleStableGuard, rollouts.RuleSubsetGuard))
+		out.Claims = append(out.Claims,
+			p.NewClaim("exposure", "the greatest canary weight while v2 lacks pods of its full size, and how many were available when it came",
+				p.ExposureCheck(runner.V2), rollouts.RuleBranchE, rollouts.RuleBranchF1, rollouts.RuleBranchF2,
+				rollouts.RuleStableGuard, rollouts.RuleSubsetGuard))
 	}
 }

@@ -53,7 +53,8 @@ func (RoutingScenario) Summary() string {
 func (RoutingScenario) Defaults() any {
 	c := runner.DefaultCanaryParams()
 	c.Replicas = 4
-	return &RoutingParams{CanaryParams: c, Routes: "listed", VirtualServices: 1, Header: HeaderRouteNone, Variant: RoutingPromoted, Weight: 90, Quiet: scenario.Duration(10 * time.Second)}
+	return &RoutingParams{CanaryParams: c, Routes: "listed", VirtualServices: 1, Header: HeaderRouteNone,
+		Variant: RoutingPromoted, Weight: 90, Quiet: scenario.Duration(10 * time.Second)}
 }
 
 // Check rejects combinations that the built-in manifests do not cover, and edits that change
@@ -72,7 +73,8 @@ func (p *RoutingParams) Check(on runner.Environment) error {
 	case p.Variant == RoutingWeightEdited && p.Header != HeaderRouteNone:
 		return scenario.NewFieldError("header", "goes with other courses than %s", RoutingWeightEdited)
 	case p.Variant == RoutingWeightEdited && (p.Routes == RoutesOmitted || p.Weight == *p.Steps[0].SetWeight):
-		return scenario.NewFieldError("weight", "course %s needs a listed route and another weight than the first step's", RoutingWeightEdited)
+		return scenario.NewFieldError("weight", "course %s needs a listed route and another weight than the first step's",
+			RoutingWeightEdited)
 	}
 	return nil
 }
@@ -111,7 +113,8 @@ func (p *RoutingParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	case RoutingCanaryLost:
 		drill = append(p.movesToFirstPause(runner.V2), rollouts.Ready(runner.V2, 0), rollouts.Ready(runner.V2, p.Replicas))
 	case RoutingStableDegraded:
-		drill = slices.Concat(runner.MoveList{rollouts.Ready(runner.V1, p.Replicas-1)}, p.movesToFirstPause(runner.V2), runner.MoveList{rollouts.Ready(runner.V1, p.Replicas)})
+		drill = slices.Concat(runner.MoveList{rollouts.Ready(runner.V1, p.Replicas-1)}, p.movesToFirstPause(runner.V2),
+			runner.MoveList{rollouts.Ready(runner.V1, p.Replicas)})
 	}
 	return runner.PlanFromMoves(on, spec, p.Quiet, nil, drill, promotions, p.WaitForScaleDown())
 }

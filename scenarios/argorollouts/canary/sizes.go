@@ -29,7 +29,8 @@ func (SizesScenario) Summary() string {
 func (SizesScenario) Defaults() any {
 	p := &SizesParams{Params: DefaultParams(), MaxSurge: -1, MaxUnavailable: -1}
 	p.MinPodsPerReplicaSet = 2
-	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(5), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(50), rolloutspec.PauseIndefinitely()}
+	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(5), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(50),
+		rolloutspec.PauseIndefinitely()}
 	return p
 }
 
@@ -38,7 +39,8 @@ func (p *SizesParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	spec := p.Model(-1)
 	spec.MaxSurge, spec.MaxUnavailable = runner.NilIfNegative(p.MaxSurge), runner.NilIfNegative(p.MaxUnavailable)
 	c := NewTimeline(on.Rules, spec)
-	c.RejectIf(p.MaxSurge == 0 && p.MaxUnavailable == 0, "maxUnavailable", "is 0 and so is maxSurge: Argo Rollouts refuses the two together (pkg/apis/rollouts/validation/validation.go, v1.8.2)")
+	c.RejectIf(p.MaxSurge == 0 && p.MaxUnavailable == 0, "maxUnavailable",
+		"is 0 and so is maxSurge: Argo Rollouts refuses the two together (pkg/apis/rollouts/validation/validation.go, v1.8.2)")
 	c.UpdateToV2()
 	for range p.Steps {
 		if s := c.Machine.Status(); s.Paused && s.Index < len(p.Steps) {
@@ -46,6 +48,7 @@ func (p *SizesParams) Plan(on runner.Environment) *runner.RolloutPlan {
 			c.RampUp(fmt.Sprintf("v2 becomes ready after step %d", s.Index+1), runner.V2, 0)
 		}
 	}
-	c.RejectIf(c.Machine.HasUnavailablePods(runner.V2), "steps", "with %s and %d replicas the update does not come to rest", p.Steps, p.Replicas)
+	c.RejectIf(c.Machine.HasUnavailablePods(runner.V2), "steps", "with %s and %d replicas the update does not come to rest",
+		p.Steps, p.Replicas)
 	return p.BuildPlan(c, nil)
 }

@@ -39,7 +39,8 @@ func (SupersededScenario) Summary() string {
 }
 
 func (SupersededScenario) Defaults() any {
-	return &SupersededParams{CanaryParams: runner.DefaultCanaryParams(), Variant: SupersededByV3, Quiet: scenario.Duration(10 * time.Second)}
+	return &SupersededParams{CanaryParams: runner.DefaultCanaryParams(), Variant: SupersededByV3,
+		Quiet: scenario.Duration(10 * time.Second)}
 }
 
 // Check rejects parameters that make no sense for the selected variant.
@@ -55,7 +56,8 @@ func (p *SupersededParams) Check(on runner.Environment) error {
 	case p.MissingPods == 0 && p.Variant == SupersededStableDegraded:
 		return scenario.NewFieldError("missingPods", "course %s needs some", SupersededStableDegraded)
 	case p.MissingPods > 0 && p.DynamicStableScale:
-		return scenario.NewFieldError("missingPods", "does not go with dynamicStableScale: the stable ReplicaSet changes its size meanwhile")
+		return scenario.NewFieldError("missingPods",
+			"does not go with dynamicStableScale: the stable ReplicaSet changes its size meanwhile")
 	}
 	return nil
 }
@@ -67,14 +69,17 @@ func (p *SupersededParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	spec.WindowRevisions = p.RollbackWindow
 	switch p.Variant {
 	case SupersededStableDegraded:
-		drill = slices.Concat(p.missingPodMoves(p.MissingPods), p.MovesToFirstPause(runner.V2), p.missingPodMoves(0), runner.PromoteEachPause(p.Steps))
+		drill = slices.Concat(p.missingPodMoves(p.MissingPods), p.MovesToFirstPause(runner.V2), p.missingPodMoves(0),
+			runner.PromoteEachPause(p.Steps))
 	case SupersededByStable:
 		drill = slices.Concat(p.MovesToFirstPause(runner.V2), p.missingPodMoves(p.MissingPods), p.revertMoves(), p.missingPodMoves(0))
 	case SupersededByOlder:
-		setUp = slices.Concat(p.MovesToFirstPause(runner.V2), runner.PromoteEachPause(p.Steps), p.WaitForScaleDown(), runner.MoveList{rollouts.Elapse(rollouts.CreationGapSeconds)})
+		setUp = slices.Concat(p.MovesToFirstPause(runner.V2), runner.PromoteEachPause(p.Steps), p.WaitForScaleDown(),
+			runner.MoveList{rollouts.Elapse(rollouts.CreationGapSeconds)})
 		drill = slices.Concat(p.MovesToFirstPause(runner.V3), p.redeployMoves(runner.V1))
 	default:
-		drill = slices.Concat(p.MovesToFirstPause(runner.V2), runner.MoveList{rollouts.Elapse(rollouts.CreationGapSeconds)}, p.missingPodMoves(p.MissingPods),
+		drill = slices.Concat(p.MovesToFirstPause(runner.V2), runner.MoveList{rollouts.Elapse(rollouts.CreationGapSeconds)},
+			p.missingPodMoves(p.MissingPods),
 			p.MovesToFirstPause(runner.V3), p.missingPodMoves(0), runner.PromoteEachPause(p.Steps))
 	}
 	drill = append(drill, p.WaitForScaleDown()...)
@@ -86,7 +91,8 @@ func (p *SupersededParams) Plan(on runner.Environment) *runner.RolloutPlan {
 
 // redeployMoves returns moves that redeploy and promote a version that has been scaled to zero.
 func (p *SupersededParams) redeployMoves(version string) runner.MoveList {
-	return slices.Concat(runner.MoveList{rollouts.Ready(version, 0), rollouts.Deploy(version)}, runner.ReadyOneByOne(version, 0, p.Replicas), runner.PromoteEachPause(p.Steps))
+	return slices.Concat(runner.MoveList{rollouts.Ready(version, 0), rollouts.Deploy(version)},
+		runner.ReadyOneByOne(version, 0, p.Replicas), runner.PromoteEachPause(p.Steps))
 }
 
 // revertMoves returns moves that redeploy v1. Pods that dynamicStableScale had removed from v1

@@ -89,7 +89,9 @@ func lastWriter(body json.RawMessage, path ...string) string {
 func changedBy(before, after json.RawMessage, path ...string) string {
 	old := managedFields(before)
 	return latestOwner(slices.DeleteFunc(managedFields(after), func(e managedFieldsEntry) bool {
-		return slices.ContainsFunc(old, func(o managedFieldsEntry) bool { return o.Manager == e.Manager && o.Time == e.Time && o.owns(path...) })
+		return slices.ContainsFunc(old, func(o managedFieldsEntry) bool {
+			return o.Manager == e.Manager && o.Time == e.Time && o.owns(path...)
+		})
 	}), path)
 }
 

@@ -107,7 +107,8 @@ func TestScriptIsInferredFromRecording(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if want, got := expectedScripts[releaseSuffix.ReplaceAllString(filepath.Base(dir), "")], script(story.Params.Script); want != "" && got != want {
+			if want, got := expectedScripts[releaseSuffix.ReplaceAllString(filepath.Base(dir), "")],
+				script(story.Params.Script); want != "" && got != want {
 				t.Errorf("somebody did %q, and what is told is %q", want, got)
 			}
 			if run.Verdict.Outcome != judge.Pass || len(run.Verdict.Claims) < 5 {

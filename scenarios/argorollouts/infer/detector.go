@@ -142,7 +142,8 @@ func (r *MoveDetector) Observe(at time.Duration, o recording.Object) error {
 func (r *MoveDetector) trackPodLoss(at time.Duration, name string, before snapshot) {
 	was, now := before.sets[name], r.now.sets[name]
 	for i := range r.losses {
-		if l := &r.losses[i]; l.set == name && l.recoveredAt == 0 && (now == nil || now.Status.AvailableReplicas >= min(l.had, sizeOf(now))) {
+		if l := &r.losses[i]; l.set == name && l.recoveredAt == 0 &&
+			(now == nil || now.Status.AvailableReplicas >= min(l.had, sizeOf(now))) {
 			l.recoveredAt = at
 		}
 	}
@@ -199,7 +200,8 @@ func (r *MoveDetector) observeRollout(at time.Duration, o recording.Object) erro
 	}
 	r.now.rollout, r.now.body, r.now.rv = next, o.Body, o.RV
 	there := o.Change == recording.Listed && was == nil
-	r.begun = r.begun || next.Status.StableRS != "" && (there || next.Status.StableRS == next.Status.CurrentPodHash && next.Status.Phase == v1alpha1.RolloutPhaseHealthy)
+	r.begun = r.begun || next.Status.StableRS != "" &&
+		(there || next.Status.StableRS == next.Status.CurrentPodHash && next.Status.Phase == v1alpha1.RolloutPhaseHealthy)
 	r.before = r.now.clone()
 	return nil
 }
@@ -225,7 +227,8 @@ func (r *MoveDetector) detectMoves(at time.Duration, o recording.Object, was, ne
 
 // detectSpecChanges records the moves that changed the spec. A template change stays pending until
 // the controller reports its hash.
-func (r *MoveDetector) detectSpecChanges(observed ObservedMove, o recording.Object, was, next *v1alpha1.Rollout, add func(rollout.ScriptMove, ...string)) {
+func (r *MoveDetector) detectSpecChanges(observed ObservedMove, o recording.Object, was, next *v1alpha1.Rollout,
+	add func(rollout.ScriptMove, ...string)) {
 	a, b := was.Spec.DeepCopy(), next.Spec.DeepCopy()
 	if n := b.Replicas; n != nil && (a.Replicas == nil || *a.Replicas != *n) {
 		add(rollout.ScriptMove{Details: rollout.Details{Scale: new(int(*n))}}, "spec", "replicas")
@@ -241,7 +244,8 @@ func (r *MoveDetector) detectSpecChanges(observed ObservedMove, o recording.Obje
 	template := !equality.Semantic.DeepEqual(a.Template, b.Template)
 	a.Replicas, b.Replicas, a.Template = nil, nil, b.Template
 	if !equality.Semantic.DeepEqual(a, b) {
-		r.stop(observed.At, "its spec was changed in other fields than replicas, steps and template%s", by(changedBy(r.now.body, o.Body, "spec")))
+		r.stop(observed.At, "its spec was changed in other fields than replicas, steps and template%s",
+			by(changedBy(r.now.body, o.Body, "spec")))
 		return
 	}
 	// otherwise the change may be in template fields that the recording omits

@@ -33,7 +33,8 @@ func detectorAfter(t *testing.T, changes ...change) *infer.MoveDetector {
 		if err := json.Unmarshal([]byte(text), &v); err != nil {
 			t.Fatal(err)
 		}
-		states[resource], owners[resource] = v, map[string]string{"status.observedGeneration": "rollouts-controller", "status.currentStepIndex": "rollouts-controller"}
+		states[resource], owners[resource] = v,
+			map[string]string{"status.observedGeneration": "rollouts-controller", "status.currentStepIndex": "rollouts-controller"}
 	}
 	r := infer.NewMoveDetector("shop", "checkout")
 	see := func(i int, resource string, how recording.Change) {
@@ -93,7 +94,8 @@ func TestWeightWrittenByAnotherClientStopsDetection(t *testing.T) {
 	t.Parallel()
 	scale := change{runner.Rollouts, "checkout", map[string]any{"metadata.generation": 3, "spec.replicas": 6}, "hpa"}
 	weight := func(by string) change {
-		return change{runner.VirtualServices, "checkout", map[string]any{"spec.http": []any{map[string]any{"name": "primary", "route": []any{map[string]any{"weight": 50}}}}}, by}
+		return change{runner.VirtualServices, "checkout",
+			map[string]any{"spec.http": []any{map[string]any{"name": "primary", "route": []any{map[string]any{"weight": 50}}}}}, by}
 	}
 	for by, want := range map[string]bool{"rollouts-controller": false, "kubectl-edit": true} {
 		r := detectorAfter(t, scale, weight(by))

@@ -90,7 +90,8 @@ func hashOf(set *appsv1.ReplicaSet) string { return set.Labels[v1alpha1.DefaultR
 // byAge returns the ReplicaSets, oldest first.
 func (o snapshot) byAge() []*appsv1.ReplicaSet {
 	return slices.SortedFunc(maps.Values(o.sets), func(a, b *appsv1.ReplicaSet) int {
-		return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(revisionOf(a), revisionOf(b)), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(revisionOf(a), revisionOf(b)),
+			cmp.Compare(a.Name, b.Name))
 	})
 }
 
@@ -132,7 +133,8 @@ func (o snapshot) world(now time.Time, plan *runner.RolloutPlan, version func(ha
 	w := rollouts.World{State: rollouts.State{Now: s.at(now), Template: version(status.CurrentPodHash), Status: o.status(s, version)}}
 	for _, set := range all {
 		rs := rollouts.ReplicaSet{
-			Version: version(hashOf(set)), BornAt: s.at(set.CreationTimestamp.Time), Revision: revisionOf(set), Size: int(sizeOf(set)), Created: int(set.Status.Replicas),
+			Version: version(hashOf(set)), BornAt: s.at(set.CreationTimestamp.Time), Revision: revisionOf(set),
+			Size: int(sizeOf(set)), Created: int(set.Status.Replicas),
 			Available: int(set.Status.AvailableReplicas), Experiment: set.Annotations[v1alpha1.ExperimentNameAnnotationKey] != "",
 		}
 		if end, err := time.Parse(time.RFC3339, set.Annotations[v1alpha1.DefaultReplicaSetScaleDownDeadlineAnnotationKey]); err == nil {
@@ -150,8 +152,9 @@ func (o snapshot) world(now time.Time, plan *runner.RolloutPlan, version func(ha
 func (o snapshot) status(s modelClock, version func(string) string) rollouts.Status {
 	in := o.rollout.Status
 	out := rollouts.Status{
-		Stable: version(in.StableRS), Current: version(in.CurrentPodHash), Abort: in.Abort, PromoteFull: in.PromoteFull, ControllerPause: in.ControllerPause,
-		Paused: len(in.PauseConditions) > 0, Active: version(in.BlueGreen.ActiveSelector), Preview: version(in.BlueGreen.PreviewSelector),
+		Stable: version(in.StableRS), Current: version(in.CurrentPodHash), Abort: in.Abort, PromoteFull: in.PromoteFull,
+		ControllerPause: in.ControllerPause,
+		Paused:          len(in.PauseConditions) > 0, Active: version(in.BlueGreen.ActiveSelector), Preview: version(in.BlueGreen.PreviewSelector),
 		CheckPoint: in.BlueGreen.ScaleUpPreviewCheckPoint,
 		Counts:     rollouts.Counts{Replicas: int(in.Replicas), Updated: int(in.UpdatedReplicas), Available: int(in.AvailableReplicas)},
 	}

@@ -47,7 +47,8 @@ func findPodOwners(r *MoveDetector, states []receivedObject, from uint64) (owner
 		}
 		for _, name := range owners {
 			if set := sets[name]; whyNot == "" && o.RV >= from && len(set.running) < set.available {
-				whyNot = fmt.Sprintf("only %d of the %d available pods of ReplicaSet %s were recorded", len(set.running), set.available, name)
+				whyNot = fmt.Sprintf("only %d of the %d available pods of ReplicaSet %s were recorded",
+					len(set.running), set.available, name)
 			}
 		}
 	}

@@ -86,7 +86,8 @@ func (s *InferredScript) alignMoveTimes(all []receivedObject) {
 		for _, o := range all[:from] {
 			if o.at >= a.At {
 				s.late = append(s.late, recording.Gap{
-					Resource: o.Resource, FromNS: int64(a.At - 1), ToNS: int64(o.at), Lossless: true, Reason: "what came before a move was received after it",
+					Resource: o.Resource, FromNS: int64(a.At - 1), ToNS: int64(o.at), Lossless: true,
+					Reason: "what came before a move was received after it",
 				})
 			}
 		}
@@ -141,7 +142,8 @@ func (s *InferredScript) Write(source RecordingSource, namespace, name string, w
 func (s *InferredScript) steps() []recording.Record {
 	var out []recording.Record
 	step := func(name string, from, to time.Duration) {
-		out = append(out, recording.Record{T: int64(from), Step: &recording.StepEvent{Name: name, Phase: "begin"}}, recording.Record{T: int64(to), Step: &recording.StepEvent{Name: name, Phase: "end"}})
+		out = append(out, recording.Record{T: int64(from), Step: &recording.StepEvent{Name: name, Phase: "begin"}},
+			recording.Record{T: int64(to), Step: &recording.StepEvent{Name: name, Phase: "end"}})
 	}
 	for i, title := range s.Params.Script.Titles() {
 		end := s.End

@@ -79,7 +79,8 @@ func (r *MoveDetector) InferScript(version string, base time.Time, until time.Du
 			break
 		}
 		t.addUntil(r.moves[i+1].before, next)
-		t.Live.MovesOverlap = t.Live.MovesOverlap || r.moves[i+1].RV != a.RV && !t.now.SizesAreSettled(t.rules, t.world(r.moves[i+1].before, next))
+		t.Live.MovesOverlap = t.Live.MovesOverlap ||
+			r.moves[i+1].RV != a.RV && !t.now.SizesAreSettled(t.rules, t.world(r.moves[i+1].before, next))
 	}
 	out.Params = t.Params
 	out.Params.Live.StopReason = out.StopReason

@@ -42,7 +42,8 @@ func (r *MoveDetector) StateAt(version string, base time.Time, at time.Duration)
 	if err != nil {
 		return nil, err
 	}
-	out := &RolloutState{Params: t.Params, Rules: t.rules, Updating: isUpdating(ro), Stable: ro.Status.StableRS, Desired: ro.Status.CurrentPodHash, Aborted: ro.Status.Abort}
+	out := &RolloutState{Params: t.Params, Rules: t.rules, Updating: isUpdating(ro), Stable: ro.Status.StableRS,
+		Desired: ro.Status.CurrentPodHash, Aborted: ro.Status.Abort}
 	out.Idle, out.Weight = t.Params.IsSettled(t.rules, t.Live.World)
 	out.RV, out.SpecObserved = r.now.rv, r.pendingIndex() < 0 && ro.Status.ObservedGeneration == strconv.FormatInt(ro.Generation, 10)
 	out.Idle = out.Idle && out.SpecObserved

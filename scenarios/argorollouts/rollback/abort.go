@@ -43,10 +43,12 @@ func (p *AbortParams) Check(on runner.Environment) error {
 		return err
 	}
 	if p.DynamicStableScale {
-		return scenario.NewFieldError("escape", "abort does not go with dynamicStableScale yet: the controller scales v2 before or after it sees the abort, and the model knows one order only")
+		return scenario.NewFieldError("escape",
+			"abort does not go with dynamicStableScale yet: the controller scales v2 before or after it sees the abort, and the model knows one order only")
 	}
 	if reached := slices.Max(p.Params.Plan(on).WeightSequence()); p.AtWeight > reached {
-		return scenario.NewFieldError("atWeight", "%d is never reached: with steps %s the model of %s goes to %d at most", p.AtWeight, p.Steps, on.Version, reached)
+		return scenario.NewFieldError("atWeight", "%d is never reached: with steps %s the model of %s goes to %d at most",
+			p.AtWeight, p.Steps, on.Version, reached)
 	}
 	return nil
 }
@@ -66,10 +68,13 @@ func (p *AbortParams) Plan(on runner.Environment) *runner.RolloutPlan {
 			return
 		}
 		const condition = "abort-condition"
-		out.Claims = append(out.Claims, plan.NewClaim(condition, "no condition says RolloutAborted (0 = none)", judge.Always{Cond: runner.NewCondition(condition, judge.Equal, 0), Window: plan.DrillWindow()}, rules...))
-		out.Definitions = append(out.Definitions, runner.DefineRolloutSeries(condition, "1 while the condition Progressing has the reason RolloutAborted", func(v *series.View) (series.Value, bool) {
-			return runner.BoolValue(runner.ProgressingReason(v) == rollouts.ReasonAborted), true
-		}))
+		out.Claims = append(out.Claims, plan.NewClaim(condition, "no condition says RolloutAborted (0 = none)",
+			judge.Always{Cond: runner.NewCondition(condition, judge.Equal, 0), Window: plan.DrillWindow()}, rules...))
+		out.Definitions = append(out.Definitions,
+			runner.DefineRolloutSeries(condition, "1 while the condition Progressing has the reason RolloutAborted",
+				func(v *series.View) (series.Value, bool) {
+					return runner.BoolValue(runner.ProgressingReason(v) == rollouts.ReasonAborted), true
+				}))
 	}
 	return plan
 }

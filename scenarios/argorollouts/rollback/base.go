@@ -52,7 +52,9 @@ func (Base) Script(ctx context.Context, params any, st *driver.Driver) error {
 	if !p.SendsRequests(st.Capabilities) {
 		return s.Run(ctx)
 	}
-	load := driver.TrafficConfig{Client: driver.GRPCClient, Service: requestPredictor{RolloutPlan: s.RolloutPlan}.target(runner.StableService, runner.RolloutName), Port: driver.GRPCPort, Rate: p.Rate, Timeout: scenario.RequestTimeout}
+	load := driver.TrafficConfig{Client: driver.GRPCClient,
+		Service: requestPredictor{RolloutPlan: s.RolloutPlan}.target(runner.StableService, runner.RolloutName),
+		Port:    driver.GRPCPort, Rate: p.Rate, Timeout: scenario.RequestTimeout}
 	err := s.Run(ctx, runner.ScriptStep{Name: "requests begin", Do: func(ctx context.Context) error { return st.Traffic.Start(ctx, load) }},
 		runner.ScriptStep{Name: stepBefore, Do: func(ctx context.Context) error { return st.Sleep(ctx, baselineDuration) }})
 	if err != nil {

@@ -65,7 +65,8 @@ func (p *Params) Remarks() []string { return append(p.Steps.Notes(), p.Manifest.
 // finish.
 func (p *Params) Check(on runner.Environment) error {
 	if p.OldReplicaSet == OldReplicaSetRunning && p.ScaleDownDelay < 30 {
-		return scenario.NewFieldError("scaleDownDelaySeconds", "%d is too short for oldReplicaSet: running, expected at least 30", p.ScaleDownDelay)
+		return scenario.NewFieldError("scaleDownDelaySeconds", "%d is too short for oldReplicaSet: running, expected at least 30",
+			p.ScaleDownDelay)
 	}
 	if p.OldReplicaSet == OldReplicaSetRunning && p.DynamicStableScale {
 		return scenario.NewFieldError("oldReplicaSet", "running does not go with dynamicStableScale, which keeps no old ReplicaSet")

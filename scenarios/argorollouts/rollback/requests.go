@@ -32,7 +32,8 @@ func (k requestPredictor) addTo(out *judge.Prediction, limits map[string]float64
 	out.Claims, out.Guards, out.Measures = append(out.Claims, k.claims()...), append(out.Guards, k.guards(limits)...), k.measures()
 	out.Definitions = append(out.Definitions, k.definitions()...)
 	out.Chart.Panels = append(judge.RequestPanels(driver.GRPCClient, k.Versions,
-		judge.Line{Series: runner.SeriesWeight, Label: "VirtualService"}, judge.Line{Series: SeriesDeliveredWeight, Label: "istiod"}), out.Chart.Panels...)
+		judge.Line{Series: runner.SeriesWeight, Label: "VirtualService"}, judge.Line{Series: SeriesDeliveredWeight, Label: "istiod"}),
+		out.Chart.Panels...)
 }
 
 // definitions returns the series for the requests and for the weight at each point between the
@@ -41,10 +42,13 @@ func (k requestPredictor) definitions() []series.Definition {
 	defs := []series.Definition{
 		runner.DefineStatusWeight(SeriesStatusWeight),
 		{Name: SeriesDeliveredStableWeight, Unit: "%", Doc: "stable weight as istiod delivered it", Sample: &series.FromSample{
-			Series: recording.DeliveredWeight, Labels: map[string]string{"route": runner.RouteName, "target": k.target(runner.StableService, runner.StableSubset)}, Resource: recording.DeliveredResource,
+			Series:   recording.DeliveredWeight,
+			Labels:   map[string]string{"route": runner.RouteName, "target": k.target(runner.StableService, runner.StableSubset)},
+			Resource: recording.DeliveredResource,
 		}},
 		// Derive it from the stable weight, because istiod omits a destination with weight 0.
-		runner.DefineDerivedSeries(SeriesDeliveredWeight, "%", "canary weight as istiod delivered it", func(in []float64) float64 { return 100 - in[0] }, SeriesDeliveredStableWeight),
+		runner.DefineDerivedSeries(SeriesDeliveredWeight, "%", "canary weight as istiod delivered it",
+			func(in []float64) float64 { return 100 - in[0] }, SeriesDeliveredStableWeight),
 		runner.DefineDerivedSeries(SeriesV1Share, "%", "share of the requests that is meant for v1", func(in []float64) float64 {
 			return in[0]*runner.BoolValue(in[1] == 1).Num + (100-in[0])*runner.BoolValue(in[2] == 1).Num
 		}, SeriesDeliveredWeight, runner.SeriesCanaryTarget, runner.SeriesStableTarget),
@@ -62,7 +66,8 @@ func (k requestPredictor) target(service, subset string) string {
 
 // v1Requests selects the requests that are routed to v1.
 func (k requestPredictor) v1Requests() judge.RequestTarget {
-	return judge.RequestTarget{Client: driver.GRPCClient, Version: runner.V1, Targets: []string{k.target(runner.CanaryService, runner.CanarySubset)}}
+	return judge.RequestTarget{Client: driver.GRPCClient, Version: runner.V1,
+		Targets: []string{k.target(runner.CanaryService, runner.CanarySubset)}}
 }
 
 // Limits on how long a weight change may take to propagate.
@@ -92,13 +97,15 @@ func (k requestPredictor) claims() []judge.Claim {
 	out := []judge.Claim{
 		{
 			ID: "share", Sentence: "v1 is sent the share of the requests that the delivered weight says", Basis: picks,
-			Check: judge.TrafficShare{RequestTarget: k.v1Requests(), Weight: SeriesV1Share, TargetSeries: moving, Propagation: responseLag, PropagationBasis: responseLagBasis, Window: k.DrillWindow()},
+			Check: judge.TrafficShare{RequestTarget: k.v1Requests(), Weight: SeriesV1Share, TargetSeries: moving,
+				Propagation: responseLag, PropagationBasis: responseLagBasis, Window: k.DrillWindow()},
 		},
 		{
 			ID: "weights-agree", Sentence: "the weight in the status, in the VirtualService, as delivered and as answered are the same, or the recording says why not",
 			Basis: append(debounce, picks...),
 			Check: judge.WeightAgreement{
-				RequestTarget: k.v1Requests(), Status: SeriesStatusWeight, Stored: runner.SeriesWeight, Delivered: SeriesDeliveredWeight, Intended: SeriesV1Share, TargetSeries: moving,
+				RequestTarget: k.v1Requests(), Status: SeriesStatusWeight, Stored: runner.SeriesWeight,
+				Delivered: SeriesDeliveredWeight, Intended: SeriesV1Share, TargetSeries: moving,
 				Limits: judge.LagLimits{Write: writeLimit, Deliver: deliverLimit, Answer: responseLag}, Window: k.DrillWindow(),
 			},
 		},
@@ -144,8 +151,10 @@ func (k requestPredictor) measures() []judge.Measure {
 			{Name: "after", Window: series.Window{From: runner.StepQuiet, To: runner.StepQuiet}},
 		},
 		Delays: []judge.Delay{
-			{Name: "VirtualService to istiod's delivery", From: runner.SeriesWeight, To: SeriesDeliveredWeight, Within: deliverLimit, Window: k.DrillWindow()},
-			{Name: "VirtualService to the first answer that follows it", From: runner.SeriesWeight, Answers: &aim, Within: deliverLimit, Window: k.DrillWindow()},
+			{Name: "VirtualService to istiod's delivery", From: runner.SeriesWeight, To: SeriesDeliveredWeight,
+				Within: deliverLimit, Window: k.DrillWindow()},
+			{Name: "VirtualService to the first answer that follows it", From: runner.SeriesWeight, Answers: &aim,
+				Within: deliverLimit, Window: k.DrillWindow()},
 		},
 	}}
 }

@@ -24,7 +24,8 @@ const (
 func deliveredWeightRecords(tp *enginetest.Recording, target string) []int {
 	var out []int
 	for i, f := range tp.Facts {
-		if s := f.Sample; s != nil && s.Series == recording.DeliveredWeight && s.Labels["route"] == "primary" && s.Labels["target"] == target {
+		if s := f.Sample; s != nil && s.Series == recording.DeliveredWeight && s.Labels["route"] == "primary" &&
+			s.Labels["target"] == target {
 			out = append(out, i)
 		}
 	}
@@ -117,7 +118,8 @@ func TestMissingRequestDataIsInconclusive(t *testing.T) {
 			at := tp.Facts[i].Sample.AtNS
 			dropDeliveredWeights(tp)
 			tp.Facts = slices.Insert(tp.Facts, i, recording.Record{T: tp.Facts[i].T, Gap: &recording.Gap{
-				Resource: recording.DeliveredResource, FromNS: at - int64(time.Second), ToNS: at + int64(20*time.Second), Reason: "doctored",
+				Resource: recording.DeliveredResource, FromNS: at - int64(time.Second), ToNS: at + int64(20*time.Second),
+				Reason: "doctored",
 			}})
 		}, []string{"delivered"}},
 	} {

@@ -24,7 +24,8 @@ func (c *Simulation) dispatch(move ScriptMove) {
 		c.editSteps(*move.Steps)
 	case move.Set != nil:
 		spec := move.Set.applyTo(c.Machine().Spec())
-		c.rejectIf((spec.DynamicStableScale || move.Set.MinPodsPerReplicaSet != nil) && (spec.Routing == rollouts.RoutingNone || spec.BlueGreen != nil), "expected of a canary with traffic routing")
+		c.rejectIf((spec.DynamicStableScale || move.Set.MinPodsPerReplicaSet != nil) &&
+			(spec.Routing == rollouts.RoutingNone || spec.BlueGreen != nil), "expected of a canary with traffic routing")
 		c.do(rollouts.RolloutMove{Act: rollouts.ActEdit, Spec: spec})
 	case move.Load != nil:
 		c.simulateLoad(*move.Load)
@@ -54,7 +55,8 @@ func (c *Simulation) restartPods() {
 	w := c.Machine().World()
 	rs, _ := c.Machine().ReplicaSet(w.Template)
 	other := func(o rollouts.ReplicaSet) bool { return o.Size > 0 && o.Version != rs.Version }
-	if c.rejectIf(c.Machine().IsControllerDown(), "no controller runs that would") || c.rejectIf(rs.Size == 0, "there are none") || c.rejectIf(c.currentPhase.SkipWait, "no move can follow it at once") ||
+	if c.rejectIf(c.Machine().IsControllerDown(), "no controller runs that would") || c.rejectIf(rs.Size == 0, "there are none") ||
+		c.rejectIf(c.currentPhase.SkipWait, "no move can follow it at once") ||
 		c.rejectIf(!w.Status.FullyPromoted() || rs.Available < rs.Size || slices.ContainsFunc(w.Sets, other),
 			"expected while there is one version, with all pods ready: they go by their names, so that it would be chance which are first") {
 		return
@@ -109,7 +111,8 @@ func (c *Simulation) send(word string) {
 		}
 	case MoveUnpinStable:
 		c.note("the script wakes the controller, which by itself takes no notice until its next pass, up to 15 minutes later")
-		c.rejectIf(c.manifestSpec.Routing != rollouts.RoutingServices, "no Service tells the versions apart with routing: %s", c.manifestSpec.Routing)
+		c.rejectIf(c.manifestSpec.Routing != rollouts.RoutingServices, "no Service tells the versions apart with routing: %s",
+			c.manifestSpec.Routing)
 	case MoveRetry:
 		if !status.Abort {
 			c.noteNoOp("nothing is aborted then")
@@ -129,7 +132,8 @@ func (c *Simulation) finishedUpdateHint() string {
 }
 
 // modelActions maps keywords to model actions where their names differ.
-var modelActions = map[string]rollouts.MoveKind{MoveRestartController: rollouts.ActController, MovePromoteFull: rollouts.ActPromoteFull, MoveSkipStep: rollouts.ActSkipStep, MoveSkipAll: rollouts.ActSkipAll}
+var modelActions = map[string]rollouts.MoveKind{MoveRestartController: rollouts.ActController,
+	MovePromoteFull: rollouts.ActPromoteFull, MoveSkipStep: rollouts.ActSkipStep, MoveSkipAll: rollouts.ActSkipAll}
 
 // WithoutLastWeight returns steps without the last setWeight step. It returns false if there is
 // none.

@@ -78,7 +78,9 @@ func (p *Params) predictLive(version string, limits map[string]float64) judge.Pr
 		}
 		next := p.planOf(p.simulate(rules, pace)).Predict(limits)
 		not.skip(&out, "they depend on how fast pods become ready", func(claim judge.Claim) bool {
-			return !slices.ContainsFunc(next.Claims, func(c judge.Claim) bool { return c.ID == claim.ID && reflect.DeepEqual(c.Check, claim.Check) })
+			return !slices.ContainsFunc(next.Claims, func(c judge.Claim) bool {
+				return c.ID == claim.ID && reflect.DeepEqual(c.Check, claim.Check)
+			})
 		})
 		for i, g := range next.Guards {
 			*out.Guards[i].Expected = max(*out.Guards[i].Expected, *g.Expected)
@@ -113,7 +115,8 @@ func (p *Params) predictLive(version string, limits map[string]float64) judge.Pr
 	}
 	if p.Live.NoPods != "" && slices.ContainsFunc(out.Guards, func(g judge.Guard) bool { return g.ID == runner.NoReadyPodTraffic }) {
 		out.Notes = append(out.Notes, fmt.Sprintf("guard %s is based on the status of ReplicaSets, because %s. "+
-			"The status lags behind deleted pods, so the guard can miss a short time without any pod", runner.NoReadyPodTraffic, p.Live.NoPods))
+			"The status lags behind deleted pods, so the guard can miss a short time without any pod",
+			runner.NoReadyPodTraffic, p.Live.NoPods))
 	}
 	out.Chart.Marks = nil // marks come from the controller log, which was not recorded
 	if p.Live.StopReason != "" {
@@ -211,7 +214,8 @@ func (p *Params) IsSettled(rules rollouts.Rules, found rollouts.World) (rest boo
 	before := simulator.Machine.World()
 	simulator.Machine.Settle(maxModelMoves)
 	after := simulator.Machine.World()
-	return equalIgnoringStatus(before, after) && !c.readyNextPod() && !c.fireNextTimer(maxWaitSeconds), reachedWeight(rollouts.Resume(rules, p.Model(), found))
+	return equalIgnoringStatus(before, after) && !c.readyNextPod() && !c.fireNextTimer(maxWaitSeconds),
+		reachedWeight(rollouts.Resume(rules, p.Model(), found))
 }
 
 // SizesAreSettled reports whether the controller would leave the ReplicaSet sizes of the given
@@ -241,7 +245,8 @@ func (p *Params) ReactsIdentically(rules rollouts.Rules, a, b rollouts.World) bo
 // routinely.
 func equalIgnoringStatus(a, b rollouts.World) bool {
 	for _, w := range []*rollouts.World{&a, &b} {
-		w.Phase, w.Status.Progress, w.Status.Healthy, w.Status.Counts, w.CanaryService, w.StableService = "", rollouts.Progress{}, false, rollouts.Counts{}, rollouts.Service{}, rollouts.Service{}
+		w.Phase, w.Status.Progress, w.Status.Healthy, w.Status.Counts, w.CanaryService, w.StableService = "",
+			rollouts.Progress{}, false, rollouts.Counts{}, rollouts.Service{}, rollouts.Service{}
 		for i := range w.Sets {
 			w.Sets[i].Desired = nil
 		}

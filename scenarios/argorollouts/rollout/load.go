@@ -61,9 +61,11 @@ func (c *Simulation) simulateLoad(percent int) {
 	}
 	rules, _ := hpa.RulesFor("newest")
 	usage := hpa.Usage{Each: int64(total), Target: int64(100 * pods)} // the exact mean, without rounding
-	l.mean, l.desired = total/pods, rules.NewAutoscaler(hpa.Bounds{Min: 1, Max: maxReplicas}, usage, l.replicas).Sync(hpa.Pods{Measured: pods}).Current
+	l.mean, l.desired = total/pods,
+		rules.NewAutoscaler(hpa.Bounds{Min: 1, Max: maxReplicas}, usage, l.replicas).Sync(hpa.Pods{Measured: pods}).Current
 	c.note("the busiest pods use %d %% of the target and the mean of all %d is %d %%, so the autoscaler wants %d replicas: beyond its tolerance mean x pods, at most "+
-		"twice as many as before (or 4) and %d, whatever one of yours allows; the metrics API is a stub", l.busiest, pods, l.mean, l.desired, maxReplicas)
+		"twice as many as before (or 4) and %d, whatever one of yours allows; the metrics API is a stub",
+		l.busiest, pods, l.mean, l.desired, maxReplicas)
 	c.hpaSync = &l
 	c.do(rollouts.Scale(l.desired))
 }
@@ -75,12 +77,16 @@ func (l hpaSync) addTo(p *runner.RolloutPlan, limits map[string]float64, out *ju
 	out.Claims = append(out.Claims, judge.Claim{
 		ID: "desired", Sentence: "the replicas that the autoscaler wants by the mean of all pods", Basis: basis,
 		Check: judge.Final{Of: autoscaling.DesiredReplicas, Want: series.Number(float64(l.desired)), Window: runner.StepWindow(l.title)},
-	}, p.SequenceClaim("replicas", "spec.replicas takes exactly these values, in this order", runner.SeriesReplicas, rollouts.RuleScaleStatus))
+	}, p.SequenceClaim("replicas", "spec.replicas takes exactly these values, in this order", runner.SeriesReplicas,
+		rollouts.RuleScaleStatus))
 	out.Definitions = slices.Concat(out.Definitions, autoscaling.Definitions(autoscaling.HeartbeatValue), []series.Definition{
-		runner.DefineDerivedSeries(UsageGuard, "%", usageDescription, func(in []float64) float64 { return float64(int(in[0] * float64(l.load*l.replicas) / max(in[1], 1))) }, runner.Overload, runner.SeriesReplicas),
+		runner.DefineDerivedSeries(UsageGuard, "%", usageDescription, func(in []float64) float64 {
+			return float64(int(in[0] * float64(l.load*l.replicas) / max(in[1], 1)))
+		}, runner.Overload, runner.SeriesReplicas),
 	})
-	out.Guards = append(out.Guards, judge.Guard{ID: UsageGuard, Sentence: usageDescription, Basis: []string{"load x overload"}, Series: UsageGuard,
-		Limit: judge.LimitOf(limits, UsageGuard, usageLimit), Expected: new(float64(l.busiest)), Window: runner.StepWindow(l.title)})
+	out.Guards = append(out.Guards,
+		judge.Guard{ID: UsageGuard, Sentence: usageDescription, Basis: []string{"load x overload"}, Series: UsageGuard,
+			Limit: judge.LimitOf(limits, UsageGuard, usageLimit), Expected: new(float64(l.busiest)), Window: runner.StepWindow(l.title)})
 }
 
 // Script applies the moves. For a load move it lets a real HPA scale the Rollout.
@@ -96,7 +102,9 @@ func (Scenario) Script(ctx context.Context, params any, st *driver.Driver) error
 		}
 		return s.Send(ctx, stop.Move)
 	}
-	return s.Run(ctx, runner.ScriptStep{Name: autoscaling.StepStubMetrics, Do: func(ctx context.Context) error { return autoscaling.PodMetrics.Install(ctx, st) }})
+	return s.Run(ctx, runner.ScriptStep{Name: autoscaling.StepStubMetrics, Do: func(ctx context.Context) error {
+		return autoscaling.PodMetrics.Install(ctx, st)
+	}})
 }
 
 // run publishes each pod's usage, creates an HPA, and deletes it after its first sync.
@@ -107,10 +115,13 @@ func (l hpaSync) run(ctx context.Context, s *runner.Executor) error {
 	}
 	for _, pod := range pods.Items {
 		usage := l.usage[pod.Labels[driver.VersionLabel]]
-		if !slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue }) {
+		if !slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
+			return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
+		}) {
 			usage = 0
 		}
-		if err := st.Client.Create(ctx, autoscaling.NewPodMetrics(&pod, st.Clock.Now(), map[string]any{"memory": fmt.Sprintf("%dMi", usage)})); err != nil {
+		if err := st.Client.Create(ctx,
+			autoscaling.NewPodMetrics(&pod, st.Clock.Now(), map[string]any{"memory": fmt.Sprintf("%dMi", usage)})); err != nil {
 			return err
 		}
 	}
@@ -120,12 +131,15 @@ func (l hpaSync) run(ctx context.Context, s *runner.Executor) error {
 	}
 	hpa.Spec.Metrics = hpa.Spec.Metrics[:1] // keep the memory metric, whose target is 100Mi
 	s.ForEachObject(runner.Rollouts, func(v *series.View) {
-		hpa.Spec.ScaleTargetRef = autoscalingv2.CrossVersionObjectReference{APIVersion: "argoproj.io/v1alpha1", Kind: "Rollout", Name: v.Metadata.Name}
+		hpa.Spec.ScaleTargetRef = autoscalingv2.CrossVersionObjectReference{APIVersion: "argoproj.io/v1alpha1",
+			Kind: "Rollout", Name: v.Metadata.Name}
 	})
 	if err := st.Client.Create(ctx, hpa); err != nil {
 		return err
 	}
-	looked := st.WaitFor(ctx, "a look of the autoscaler", autoscaling.HPAs, autoscaling.DiscoveryTimeout, func(v *series.View) bool { return autoscaling.IsStableAt(v.Status.DesiredReplicas)(v) })
+	looked := st.WaitFor(ctx, "a look of the autoscaler", autoscaling.HPAs, autoscaling.DiscoveryTimeout, func(v *series.View) bool {
+		return autoscaling.IsStableAt(v.Status.DesiredReplicas)(v)
+	})
 	if looked != nil {
 		return fmt.Errorf("%v", looked) // not wrapped, so that the run fails: it could not be judged
 	}

@@ -45,11 +45,14 @@ const (
 )
 
 // keywords lists all moves that take no argument.
-var keywords = []string{MoveUpdate, MoveRollBack, MovePromote, MovePromoteFull, MoveSkipStep, MoveSkipAll, MoveAbort, MoveRetry, MoveDropLastWeight, MoveApplyAgain, MoveRestartPods, MoveAnalysisSucceeds, MoveAnalysisFails, MoveUnpinStable, MoveStopController, MoveKillController, MoveRestartController}
+var keywords = []string{MoveUpdate, MoveRollBack, MovePromote, MovePromoteFull, MoveSkipStep, MoveSkipAll,
+	MoveAbort, MoveRetry, MoveDropLastWeight, MoveApplyAgain, MoveRestartPods, MoveAnalysisSucceeds,
+	MoveAnalysisFails, MoveUnpinStable, MoveStopController, MoveKillController, MoveRestartController}
 
 // synonyms maps alternative spellings, such as those of the kubectl plugin, to keywords.
 var synonyms = map[string]string{
-	"promote --full": MovePromoteFull, "promote --skip-current-step": MoveSkipStep, "promote --skip-all-steps": MoveSkipAll, "undo": MoveRollBack, "rollback": MoveRollBack,
+	"promote --full": MovePromoteFull, "promote --skip-current-step": MoveSkipStep, "promote --skip-all-steps": MoveSkipAll,
+	"undo": MoveRollBack, "rollback": MoveRollBack,
 	"restart": MoveRestartPods, "start controller": MoveRestartController,
 }
 
@@ -135,11 +138,13 @@ const (
 )
 
 // examples shows the syntax of the moves that take an argument.
-var examples = []string{"lose 3 canary", "regain canary", "scale 20", "load 150", "wait 30s", "controller v1.9.2", "until 25", "roll back to 12"}
+var examples = []string{"lose 3 canary", "regain canary", "scale 20", "load 150", "wait 30s", "controller v1.9.2",
+	"until 25", "roll back to 12"}
 
 // syntaxHint describes the move syntax for error messages.
 func syntaxHint() string {
-	return "expected " + strings.Join(keywords, ", ") + "; one like " + strings.Join(examples, ", ") + `; or {steps: [...]}, {set: {rollbackWindow: 3}}; each but until may end with "by git", "by you" or "at once"`
+	return "expected " + strings.Join(keywords, ", ") + "; one like " + strings.Join(examples, ", ") +
+		`; or {steps: [...]}, {set: {rollbackWindow: 3}}; each but until may end with "by git", "by you" or "at once"`
 }
 
 // UnmarshalJSON parses a keyword, a phrase such as "scale 20", or a mapping with exactly one move
@@ -161,7 +166,8 @@ func (m *ScriptMove) UnmarshalJSON(text []byte) error {
 		return fmt.Errorf("bad move %s: %s; %s", text, strings.TrimPrefix(err.Error(), "json: "), syntaxHint())
 	}
 	if out.count() != 1 {
-		return fmt.Errorf("bad move %s: a mapping has exactly one of lose, regain, scale, load, steps, set, wait, controller, until; %s", text, syntaxHint())
+		return fmt.Errorf("bad move %s: a mapping has exactly one of lose, regain, scale, load, steps, set, wait, controller, until; %s",
+			text, syntaxHint())
 	}
 	*m = ScriptMove{Details: out}
 	return m.check()
@@ -169,7 +175,8 @@ func (m *ScriptMove) UnmarshalJSON(text []byte) error {
 
 func (d Details) count() int {
 	n := 0
-	for _, set := range []bool{d.Lose != nil, d.Regain != nil, d.Scale != nil, d.Load != nil, d.Steps != nil, d.Set != nil, d.Wait != nil, d.Controller != "", d.Until != nil} {
+	for _, set := range []bool{d.Lose != nil, d.Regain != nil, d.Scale != nil, d.Load != nil, d.Steps != nil,
+		d.Set != nil, d.Wait != nil, d.Controller != "", d.Until != nil} {
 		if set {
 			n++
 		}
@@ -181,7 +188,8 @@ func (d Details) count() int {
 func (m ScriptMove) check() error {
 	for _, pods := range []*Pods{m.Lose, m.Regain} {
 		if pods != nil && !slices.Contains(Roles(), pods.Of) {
-			return fmt.Errorf("%q is no version whose pods can be named, expected %s%s", pods.Of, strings.Join(Roles(), " or "), suggest.Hint(pods.Of, Roles()))
+			return fmt.Errorf("%q is no version whose pods can be named, expected %s%s", pods.Of,
+				strings.Join(Roles(), " or "), suggest.Hint(pods.Of, Roles()))
 		}
 		if pods != nil && pods.Percent != 0 && (pods.Percent < 0 || pods.Percent > 100 || pods.Pods != 0) {
 			return fmt.Errorf("expected either a number of pods or a percentage from 1 to 100")
@@ -286,7 +294,8 @@ func (m *ScriptMove) parsePhrase(verb string, args []string) error {
 		return nil
 	}
 	text := strings.Join(append([]string{verb}, args...), " ")
-	return fmt.Errorf("%q is no move%s; %s", text, suggest.Hint(text, append(slices.Clone(keywords), "lose", "regain", "scale", "load", "wait", "until", "controller")), syntaxHint())
+	return fmt.Errorf("%q is no move%s; %s", text,
+		suggest.Hint(text, append(slices.Clone(keywords), "lose", "regain", "scale", "load", "wait", "until", "controller")), syntaxHint())
 }
 
 // parsePods parses "3 canary", "canary 3", "80% canary" or "canary".

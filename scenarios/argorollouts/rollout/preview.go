@@ -41,7 +41,8 @@ func (p *Params) PredictGuards(version string, limits map[string]float64) ([]jud
 		scriptOnly.Live = new(*p.Live)
 		scriptOnly.Live.StopReason = ""
 	}
-	out, err := Scenario{}.Predict(scenario.Input{Params: &scriptOnly, Versions: map[string]string{scenario.ArgoRollouts: version}, Guards: limits})
+	out, err := Scenario{}.Predict(scenario.Input{Params: &scriptOnly, Versions: map[string]string{scenario.ArgoRollouts: version},
+		Guards: limits})
 	return out.Guards, err
 }
 
@@ -103,7 +104,8 @@ func (p *Params) InterruptedStates(version string, limits map[string]float64) []
 		}
 		status := c.Machine().Status()
 		out = append(out, InterruptedState{
-			Move: move, Stable: status.Stable, Desired: status.Current, Weight: reachedWeight(c.Machine()), Aborted: status.Abort, Guards: after.CurrentGuards(rules, limits),
+			Move: move, Stable: status.Stable, Desired: status.Current, Weight: reachedWeight(c.Machine()),
+			Aborted: status.Abort, Guards: after.CurrentGuards(rules, limits),
 		})
 	}
 	return out

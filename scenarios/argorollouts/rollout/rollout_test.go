@@ -128,19 +128,21 @@ func TestMovesAreReadAndWritten(t *testing.T) {
 		want rollout.ScriptMove
 		as   string // the expected encoding; "" means the same as the input
 	}{
-		`"update"`:                            {rollout.ScriptMove{Keyword: rollout.MoveUpdate}, ""},
-		`"promote --full"`:                    {rollout.ScriptMove{Keyword: rollout.MovePromoteFull}, `"promote full"`},
-		`"rollback"`:                          {rollout.ScriptMove{Keyword: rollout.MoveRollBack}, `"roll back"`},
-		`"abort  at once"`:                    {rollout.ScriptMove{Keyword: rollout.MoveAbort, Details: rollout.Details{AtOnce: true}}, `"abort at once"`},
-		`"lose 3 canary"`:                     {rollout.ScriptMove{Details: rollout.Details{Lose: canary3}}, ""},
-		`"lose 3 of canary"`:                  {rollout.ScriptMove{Details: rollout.Details{Lose: canary3}}, `"lose 3 canary"`},
-		`{"lose":{"pods":3,"of":"canary"}}`:   {rollout.ScriptMove{Details: rollout.Details{Lose: canary3}}, `"lose 3 canary"`},
-		`"regain stable"`:                     {rollout.ScriptMove{Details: rollout.Details{Regain: &rollout.Pods{Of: rollout.RoleStable}}}, ""},
-		`"scale to 20 at once"`:               {rollout.ScriptMove{Details: rollout.Details{Scale: new(20), AtOnce: true}}, `"scale 20 at once"`},
-		`{"scale":20,"atOnce":true}`:          {rollout.ScriptMove{Details: rollout.Details{Scale: new(20), AtOnce: true}}, `"scale 20 at once"`},
-		`"until 25%"`:                         {rollout.ScriptMove{Details: rollout.Details{Until: new(25)}}, `"until 25"`},
-		`{"steps":[{"setWeight":5}]}`:         {paramsWith(t, `{script: [{steps: [5]}]}`).(*rollout.Params).Script[0], ""},
-		`{"steps":[{"pause":{}},"analysis"]}`: {paramsWith(t, `{script: [{steps: [pause forever, {analysis: {}}]}]}`).(*rollout.Params).Script[0], `{"steps":[{"pause":{}},{"analysis":{}}]}`},
+		`"update"`:                          {rollout.ScriptMove{Keyword: rollout.MoveUpdate}, ""},
+		`"promote --full"`:                  {rollout.ScriptMove{Keyword: rollout.MovePromoteFull}, `"promote full"`},
+		`"rollback"`:                        {rollout.ScriptMove{Keyword: rollout.MoveRollBack}, `"roll back"`},
+		`"abort  at once"`:                  {rollout.ScriptMove{Keyword: rollout.MoveAbort, Details: rollout.Details{AtOnce: true}}, `"abort at once"`},
+		`"lose 3 canary"`:                   {rollout.ScriptMove{Details: rollout.Details{Lose: canary3}}, ""},
+		`"lose 3 of canary"`:                {rollout.ScriptMove{Details: rollout.Details{Lose: canary3}}, `"lose 3 canary"`},
+		`{"lose":{"pods":3,"of":"canary"}}`: {rollout.ScriptMove{Details: rollout.Details{Lose: canary3}}, `"lose 3 canary"`},
+		`"regain stable"`:                   {rollout.ScriptMove{Details: rollout.Details{Regain: &rollout.Pods{Of: rollout.RoleStable}}}, ""},
+		`"scale to 20 at once"`:             {rollout.ScriptMove{Details: rollout.Details{Scale: new(20), AtOnce: true}}, `"scale 20 at once"`},
+		`{"scale":20,"atOnce":true}`:        {rollout.ScriptMove{Details: rollout.Details{Scale: new(20), AtOnce: true}}, `"scale 20 at once"`},
+		`"until 25%"`:                       {rollout.ScriptMove{Details: rollout.Details{Until: new(25)}}, `"until 25"`},
+		`{"steps":[{"setWeight":5}]}`:       {paramsWith(t, `{script: [{steps: [5]}]}`).(*rollout.Params).Script[0], ""},
+		`{"steps":[{"pause":{}},"analysis"]}`: {paramsWith(t,
+			`{script: [{steps: [pause forever, {analysis: {}}]}]}`).(*rollout.Params).Script[0],
+			`{"steps":[{"pause":{}},{"analysis":{}}]}`},
 	} {
 		var got rollout.ScriptMove
 		if err := json.Unmarshal([]byte(written), &got); err != nil || !reflect.DeepEqual(got, c.want) {
@@ -235,7 +237,8 @@ func TestReleasesListsControllersInScript(t *testing.T) {
 		`[restart controller]`: {""},
 		`[controller v1.9.2, update, restart controller, controller v1.8.3, controller v1.9.2]`: {"", "v1.8.3", "v1.9.2"},
 	} {
-		if got := (rollout.Scenario{}).Releases(paramsWith(t, "{script: "+script+"}"))[scenario.ArgoRollouts]; !reflect.DeepEqual(got, want) {
+		if got := (rollout.Scenario{}).Releases(paramsWith(t, "{script: "+script+"}"))[scenario.ArgoRollouts]; !reflect.DeepEqual(got,
+			want) {
 			t.Errorf("%s: %q, want %q", script, got, want)
 		}
 	}
@@ -244,7 +247,8 @@ func TestReleasesListsControllersInScript(t *testing.T) {
 // FuzzMove checks that any input either parses to a move that survives a round trip, or gives a
 // one-line error.
 func FuzzMove(f *testing.F) {
-	for _, text := range []string{`"update"`, `"lose 3 canary at once"`, `{"steps":[5,"pause"]}`, `{"lose":{"pods":3,"of":"canary"}}`, `"until 25%"`, `"wait 1h"`, `null`, `"scale to"`, `""`, `" at once"`} {
+	for _, text := range []string{`"update"`, `"lose 3 canary at once"`, `{"steps":[5,"pause"]}`,
+		`{"lose":{"pods":3,"of":"canary"}}`, `"until 25%"`, `"wait 1h"`, `null`, `"scale to"`, `""`, `" at once"`} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
@@ -274,7 +278,8 @@ func TestHintsIgnoreChangesThatMakeMovesNoOps(t *testing.T) {
 		t.Errorf("%d moves are in vain after the update is over, want 3", over.NoOpMoves)
 	}
 	params := `{steps: [10, pause forever, 25, pause forever], ` + script + `}`
-	in := scenario.Input{Params: paramsWith(t, params), Versions: map[string]string{scenario.ArgoRollouts: "v1.8.2"}, Capabilities: cluster.CapabilitiesOf(cluster.Embedded)}
+	in := scenario.Input{Params: paramsWith(t, params), Versions: map[string]string{scenario.ArgoRollouts: "v1.8.2"},
+		Capabilities: cluster.CapabilitiesOf(cluster.Embedded)}
 	for _, turn := range scenario.FindDecisiveParams(rollout.Scenario{}, in, predict(t, params, "v1.8.2")) {
 		if turn.Alternative == "[10, pause forever, 25]" {
 			t.Errorf("%+v", turn)

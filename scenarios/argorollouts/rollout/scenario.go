@@ -95,7 +95,8 @@ func (Scenario) Needs(params any) cluster.Capabilities {
 func (Scenario) Defaults() any {
 	c := runner.DefaultCanaryParams()
 	return &Params{
-		Script:   Script{{Keyword: MoveUpdate}, {Details: Details{Lose: &Pods{Pods: 3, Of: RoleCanary}}}, {Keyword: MoveAbort}, {Keyword: MoveRetry}, {Keyword: MovePromote}},
+		Script: Script{{Keyword: MoveUpdate}, {Details: Details{Lose: &Pods{Pods: 3, Of: RoleCanary}}},
+			{Keyword: MoveAbort}, {Keyword: MoveRetry}, {Keyword: MovePromote}},
 		Replicas: c.Replicas, Steps: c.Steps, Routing: c.Routing, ScaleDownDelay: c.ScaleDownDelay, AbortDelay: 5,
 		Quiet: scenario.Duration(10 * time.Second),
 	}
@@ -125,7 +126,8 @@ func (p *Params) Check(on runner.Environment) error {
 			}
 		}
 		if move.Until != nil && (i == 0 || p.Script[i-1].Until != nil) {
-			return scenario.NewFieldError(fmt.Sprintf("script[%d]", i), "%s: expected after a move, such as [update, until 25, abort]", move)
+			return scenario.NewFieldError(fmt.Sprintf("script[%d]", i), "%s: expected after a move, such as [update, until 25, abort]",
+				move)
 		}
 	}
 	if err := cmp.Or(p.Steps.Check(), on.CheckMinPods(p.MinPodsPerReplicaSet, p.Replicas)); err != nil || p.Live == nil {
@@ -206,5 +208,6 @@ func (p *Params) productionNotes(version string, limits map[string]float64) []st
 		}
 		out = append(out, text)
 	}
-	return []string{fmt.Sprintf("with the %d replicas of production the model predicts as the worst %s", p.ProductionReplicas, strings.Join(out, ", "))}
+	return []string{fmt.Sprintf("with the %d replicas of production the model predicts as the worst %s",
+		p.ProductionReplicas, strings.Join(out, ", "))}
 }

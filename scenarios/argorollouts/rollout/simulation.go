@@ -72,7 +72,8 @@ func NewSimulation(rules rollouts.Rules, spec rollouts.Spec) *Simulation {
 // resumeSimulation starts a simulation from a simulator in which versions are already deployed.
 func resumeSimulation(simulator *rollouts.Simulator, versions ...string) *Simulation {
 	simulator.EndSetUp()
-	return &Simulation{simulator: simulator, versions: versions, updated: versions[len(versions)-1], manifestSpec: new(simulator.Machine.Spec())}
+	return &Simulation{simulator: simulator, versions: versions, updated: versions[len(versions)-1],
+		manifestSpec: new(simulator.Machine.Spec())}
 }
 
 // simulate runs the whole script on the model.
@@ -99,11 +100,13 @@ func (c *Simulation) Clone() *Simulation {
 }
 
 func (c *Simulation) runScript(script Script) {
-	c.scriptEndsAnalyses = script.endsAnalyses() && slices.ContainsFunc(c.manifestSpec.Steps, func(s rollouts.CanaryStep) bool { return s.Analysis })
+	c.scriptEndsAnalyses = script.endsAnalyses() &&
+		slices.ContainsFunc(c.manifestSpec.Steps, func(s rollouts.CanaryStep) bool { return s.Analysis })
 	for _, l := range script.Phases() {
 		c.simulator.Title, c.currentPhase = l.Title, l
 		what, left := c.expiringTimer()
-		c.rejectIf(what != "" && l.lastIndex > 0, "%s ends by itself after %d s, perhaps before that is done; expected %d s or more", what, left, minStateSeconds)
+		c.rejectIf(what != "" && l.lastIndex > 0, "%s ends by itself after %d s, perhaps before that is done; expected %d s or more",
+			what, left, minStateSeconds)
 		c.ApplyMove(l.Move)
 		if !l.SkipWait {
 			c.Advance(l.Until)
@@ -138,7 +141,8 @@ func (c *Simulation) noteBlockedUpdate() {
 // condition. Only the first error is kept.
 func (c *Simulation) rejectIf(condition bool, format string, args ...any) bool {
 	if condition && c.validationErr == nil {
-		c.validationErr = scenario.NewFieldError(fmt.Sprintf("script[%d]", c.currentPhase.lastIndex), "%s: %s", c.currentPhase.Move, fmt.Sprintf(format, args...))
+		c.validationErr = scenario.NewFieldError(fmt.Sprintf("script[%d]", c.currentPhase.lastIndex), "%s: %s",
+			c.currentPhase.Move, fmt.Sprintf(format, args...))
 	}
 	return condition
 }
@@ -148,7 +152,8 @@ func (c *Simulation) rejectIf(condition bool, format string, args ...any) bool {
 func (c *Simulation) isStuck() bool {
 	m := c.Machine()
 	s := m.Status()
-	return !s.FullyPromoted() && !s.Paused && !s.Abort && !m.Analysing() && !m.HasUnavailablePods(s.Current) && !m.HasUnavailablePods(s.Stable) && c.currentPhase.Until == nil
+	return !s.FullyPromoted() && !s.Paused && !s.Abort && !m.Analysing() && !m.HasUnavailablePods(s.Current) &&
+		!m.HasUnavailablePods(s.Stable) && c.currentPhase.Until == nil
 }
 
 // ScriptPhase is one script move together with what to wait for before the next move.

@@ -39,8 +39,10 @@ func (p *Params) addManifestFields(out *rollouts.Spec, spec v1alpha1.RolloutSpec
 	out.ProgressDeadlineAbort = spec.ProgressDeadlineAbort
 	if b := spec.Strategy.BlueGreen; b != nil {
 		out.Steps, out.Routing = nil, ""
-		out.BlueGreen = &rollouts.BlueGreen{Approval: b.AutoPromotionEnabled != nil && !*b.AutoPromotionEnabled, AutoPromotionSeconds: int(b.AutoPromotionSeconds)}
-		out.BlueGreen.Analysis, out.MaxUnavailable = p.UserRollout.Analysed && p.Script.endsAnalyses(), scaledValue(b.MaxUnavailable, p.Replicas, false)
+		out.BlueGreen = &rollouts.BlueGreen{Approval: b.AutoPromotionEnabled != nil && !*b.AutoPromotionEnabled,
+			AutoPromotionSeconds: int(b.AutoPromotionSeconds)}
+		out.BlueGreen.Analysis, out.MaxUnavailable = p.UserRollout.Analysed && p.Script.endsAnalyses(),
+			scaledValue(b.MaxUnavailable, p.Replicas, false)
 		if n := b.PreviewReplicaCount; n != nil {
 			out.BlueGreen.PreviewReplicas = new(int(*n))
 		}
@@ -97,7 +99,8 @@ func (f Fields) check() error {
 // applyTo returns a copy of s with the fields that are set in f.
 func (f Fields) applyTo(s rollouts.Spec) *rollouts.Spec {
 	s.MinPods, s.DynamicStableScale = ptr.Deref(f.MinPodsPerReplicaSet, s.MinPods), ptr.Deref(f.DynamicStableScale, s.DynamicStableScale)
-	s.WindowRevisions, s.ScaleDownDelaySeconds = ptr.Deref(f.RollbackWindow, s.WindowRevisions), ptr.Deref(f.ScaleDownDelay, s.ScaleDownDelaySeconds)
+	s.WindowRevisions, s.ScaleDownDelaySeconds = ptr.Deref(f.RollbackWindow, s.WindowRevisions),
+		ptr.Deref(f.ScaleDownDelay, s.ScaleDownDelaySeconds)
 	if f.AbortDelay != nil {
 		s.AbortScaleDownDelaySeconds = runner.NilIfNegative(*f.AbortDelay)
 	}

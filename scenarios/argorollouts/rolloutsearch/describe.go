@@ -69,7 +69,8 @@ func (w *peakTracker) describe(at *rollouts.World, value float64) string {
 	if w.what == runner.NoReadyPodTraffic {
 		return fmt.Sprintf("%.4g %% of the traffic leads to %s, which has no ready pod", share, rs.Version)
 	}
-	return fmt.Sprintf("%s gets %.4g %% of the traffic with %s: %.3g times what a pod should bear", rs.Version, share, formatReadyPods(w.of.effectiveReady(&rs)), value)
+	return fmt.Sprintf("%s gets %.4g %% of the traffic with %s: %.3g times what a pod should bear", rs.Version,
+		share, formatReadyPods(w.of.effectiveReady(&rs)), value)
 }
 
 func formatReadyPods(pods int) string {

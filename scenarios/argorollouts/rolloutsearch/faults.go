@@ -74,7 +74,8 @@ func (r *SearchTarget) basis(rules []rollouts.Rule) []rollouts.Basis {
 
 // buildResult minimizes each script that the search found and merges violations with the same
 // script into one Fault.
-func buildResult[S any](g searchSpace[S], result explore.Result[timedMove, violationKey], annotate func(ruleViolation, S, rollout.ScriptMove) Violation, finish func(*Fault)) SearchResult {
+func buildResult[S any](g searchSpace[S], result explore.Result[timedMove, violationKey], annotate func(ruleViolation,
+	S, rollout.ScriptMove) Violation, finish func(*Fault)) SearchResult {
 	out := SearchResult{Moves: result.Moves, States: result.States, Exhaustive: result.Exhausted}
 	for _, found := range result.Found {
 		var is ruleViolation

@@ -23,7 +23,8 @@ import (
 var versions = []string{"v1.7.2", "v1.8.2", "v1.8.3", "v1.9.2", "v1.10.1"}
 
 func allLimits() map[string]float64 {
-	return map[string]float64{runner.Overload: runner.OverloadLimit, runner.NoReadyPodTraffic: runner.NoReadyPodTrafficLimit, ViolationStuck: 0, ViolationOpposite: 0}
+	return map[string]float64{runner.Overload: runner.OverloadLimit, runner.NoReadyPodTraffic: runner.NoReadyPodTrafficLimit,
+		ViolationStuck: 0, ViolationOpposite: 0}
 }
 
 // paramsWith returns the scenario's defaults with the given YAML overrides.
@@ -69,8 +70,11 @@ func TestUpstreamBugsAreFoundOnAffectedReleasesOnly(t *testing.T) {
 		{"none of them", specs[0], ViolationStuck, "[update abort]", nil},
 	} {
 		for _, version := range versions {
-			searched := newTarget(paramsWith(t, c.params), version, map[string]float64{runner.Overload: runner.OverloadLimit, ViolationStuck: 0}).Search(t.Context(), 3)
-			found := slices.ContainsFunc(searched.Faults, func(f Fault) bool { return f.matches(ruleViolation{id: c.what}) && fmt.Sprint(f.Script) == c.script })
+			searched := newTarget(paramsWith(t, c.params), version,
+				map[string]float64{runner.Overload: runner.OverloadLimit, ViolationStuck: 0}).Search(t.Context(), 3)
+			found := slices.ContainsFunc(searched.Faults, func(f Fault) bool {
+				return f.matches(ruleViolation{id: c.what}) && fmt.Sprint(f.Script) == c.script
+			})
 			if found != slices.Contains(c.versions, version) {
 				t.Errorf("%s on %s: found %t: %s", c.report, version, found, formatResult(searched))
 			}
@@ -111,7 +115,8 @@ func TestFaultsMatchGoldenFile(t *testing.T) {
 		}
 		for _, change := range [][]string{{"v1.8.3", "v1.9.2"}, {"v1.9.2", "v1.10.1"}} {
 			rules, _ := rollouts.RulesFor(change[1])
-			fmt.Fprintf(&b, "  %s to %s\n%s", change[0], change[1], formatResult(newTarget(p, change[0], allLimits()).Compare(t.Context(), rules, 3)))
+			fmt.Fprintf(&b, "  %s to %s\n%s", change[0], change[1],
+				formatResult(newTarget(p, change[0], allLimits()).Compare(t.Context(), rules, 3)))
 		}
 	}
 	golden.Check(t, "found.golden", []byte(b.String()))
@@ -126,7 +131,8 @@ func TestFoundScriptsAreValidAndPredictedUnsafe(t *testing.T) {
 			p := paramsWith(t, params)
 			for _, f := range newTarget(p, version, allLimits()).Search(t.Context(), 3).Faults {
 				p.Script = f.Script
-				in := scenario.Input{Params: p, Versions: map[string]string{scenario.ArgoRollouts: version}, Capabilities: cluster.CapabilitiesOf(cluster.Embedded)}
+				in := scenario.Input{Params: p, Versions: map[string]string{scenario.ArgoRollouts: version},
+					Capabilities: cluster.CapabilitiesOf(cluster.Embedded)}
 				if err := (rollout.Scenario{}).Check(p, in.Versions); err != nil {
 					t.Errorf("%s on %s: %s: %v", params, version, f.Script, err)
 					continue
@@ -155,7 +161,8 @@ func TestFoundScriptsAreMinimal(t *testing.T) {
 		for i := range f.steps {
 			shorter := slices.Delete(slices.Clone(f.steps), i, i+1)
 			var is ruleViolation
-			if steps, _ := r.searchSpace().prefixUntil(func(f ruleViolation) bool { is = f; return true }, shorter); steps != nil && fmt.Sprint(r.basis(is.rules)) == fmt.Sprint(f.Violations[0].Basis) && is.id == f.Violations[0].ID {
+			if steps, _ := r.searchSpace().prefixUntil(func(f ruleViolation) bool { is = f; return true }, shorter); steps != nil &&
+				fmt.Sprint(r.basis(is.rules)) == fmt.Sprint(f.Violations[0].Basis) && is.id == f.Violations[0].ID {
 				t.Errorf("%s: %s is enough", f.Script, toScript(steps))
 			}
 		}
@@ -195,7 +202,8 @@ func TestSearchGuardValuesMatchPrediction(t *testing.T) {
 			return
 		}
 		p.Script = toScript(steps)
-		key, err := rollout.Scenario{}.Predict(scenario.Input{Params: p, Versions: map[string]string{scenario.ArgoRollouts: version}, Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
+		key, err := rollout.Scenario{}.Predict(scenario.Input{Params: p, Versions: map[string]string{scenario.ArgoRollouts: version},
+			Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
 		if err != nil {
 			t.Fatal(err)
 		}

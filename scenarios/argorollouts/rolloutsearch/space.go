@@ -54,22 +54,23 @@ const maxFrontier = 200_000
 
 // search explores all scripts of up to the given number of moves. It stops early if ctx ends.
 func (g searchSpace[S]) search(ctx context.Context, moves int) explore.Result[timedMove, violationKey] {
-	space := explore.Space[S, timedMove, violationKey]{MaxFrontier: maxFrontier / g.rollouts, AppendKey: g.encode, Next: func(from S, known func(violationKey) bool) []explore.Transition[S, timedMove, violationKey] {
-		var out []explore.Transition[S, timedMove, violationKey]
-		for _, move := range g.moves(from) {
-			applied := g.apply(from, move, func(f ruleViolation) bool { return known(f.kind()) })
-			for i, stop := range applied.stops {
-				next := explore.Transition[S, timedMove, violationKey]{Move: timedMove{move, stop.then}, To: stop.at}
-				if i == 0 {
-					for _, f := range applied.violations {
-						next.Found = append(next.Found, f.kind())
+	space := explore.Space[S, timedMove, violationKey]{MaxFrontier: maxFrontier / g.rollouts, AppendKey: g.encode,
+		Next: func(from S, known func(violationKey) bool) []explore.Transition[S, timedMove, violationKey] {
+			var out []explore.Transition[S, timedMove, violationKey]
+			for _, move := range g.moves(from) {
+				applied := g.apply(from, move, func(f ruleViolation) bool { return known(f.kind()) })
+				for i, stop := range applied.stops {
+					next := explore.Transition[S, timedMove, violationKey]{Move: timedMove{move, stop.then}, To: stop.at}
+					if i == 0 {
+						for _, f := range applied.violations {
+							next.Found = append(next.Found, f.kind())
+						}
 					}
+					out = append(out, next)
 				}
-				out = append(out, next)
 			}
-		}
-		return out
-	}}
+			return out
+		}}
 	return space.Search(ctx, g.initial(), moves)
 }
 

@@ -19,7 +19,8 @@ const (
 // DefaultLimits returns the violations to search for by default, with their limits. It omits the
 // guard on missing pods, because every update is missing the pods that maxUnavailable allows.
 func DefaultLimits() map[string]float64 {
-	return map[string]float64{runner.Overload: runner.OverloadLimit, runner.NoReadyPodTraffic: runner.NoReadyPodTrafficLimit, ViolationStuck: 0, ViolationOpposite: 0}
+	return map[string]float64{runner.Overload: runner.OverloadLimit, runner.NoReadyPodTraffic: runner.NoReadyPodTrafficLimit,
+		ViolationStuck: 0, ViolationOpposite: 0}
 }
 
 // SearchTarget is the Rollout spec and controller release to search.
@@ -100,13 +101,15 @@ func containsViolation(all []ruleViolation, what string) bool {
 
 // causedViolations returns the violations that follow the move and would not have occurred without
 // it.
-func (r *SearchTarget) causedViolations(from, to *state, move rollout.ScriptMove, w *guardMonitor, known func(ruleViolation) bool) []ruleViolation {
+func (r *SearchTarget) causedViolations(from, to *state, move rollout.ScriptMove, w *guardMonitor,
+	known func(ruleViolation) bool) []ruleViolation {
 	annotate := func(f ruleViolation) (ruleViolation, bool) {
 		f.rules = append(f.rules, commandRules(from, move, f.id)...)
 		return f, !known(f)
 	}
 	all := r.collectViolations(to, w, annotate)
-	if f, news := annotate(ruleViolation{id: ViolationOpposite}); news && r.isEnabled(ViolationOpposite) && to.hadOppositeEffect(from, move) {
+	if f, news := annotate(ruleViolation{id: ViolationOpposite}); news && r.isEnabled(ViolationOpposite) &&
+		to.hadOppositeEffect(from, move) {
 		all = append(all, f)
 	}
 	if len(all) == 0 {
@@ -147,10 +150,12 @@ func (r *SearchTarget) collectViolations(s *state, w *guardMonitor, annotate fun
 		}
 	}
 	here := s.machine().DecidedBy()
-	if f, include := annotate(ruleViolation{runner.NoReadyPodTraffic, here}); include && r.isEnabled(runner.NoReadyPodTraffic) && !containsViolation(w.broken, runner.NoReadyPodTraffic) && r.strandedTraffic(s) > r.Limits[runner.NoReadyPodTraffic] {
+	if f, include := annotate(ruleViolation{runner.NoReadyPodTraffic, here}); include && r.isEnabled(runner.NoReadyPodTraffic) &&
+		!containsViolation(w.broken, runner.NoReadyPodTraffic) && r.strandedTraffic(s) > r.Limits[runner.NoReadyPodTraffic] {
 		out = append(out, f)
 	}
-	if f, include := annotate(ruleViolation{ViolationStuck, here}); include && r.isEnabled(ViolationStuck) && !s.reachedGoal() && s.isStuck() {
+	if f, include := annotate(ruleViolation{ViolationStuck, here}); include && r.isEnabled(ViolationStuck) &&
+		!s.reachedGoal() && s.isStuck() {
 		out = append(out, f)
 	}
 	return out

@@ -25,7 +25,8 @@ func (r *SearchTarget) Compare(ctx context.Context, with rollouts.Rules, moves i
 	out := buildResult(g, g.search(ctx, moves), func(f ruleViolation, before statePair, last rollout.ScriptMove) Violation {
 		description := other.describe(f.id, before.new, last)
 		if f.id == ViolationDiverges {
-			description = describeDifferences(finalStateAfter(r.apply(before.old, last, noneKnown)), finalStateAfter(other.apply(before.new, last, noneKnown)))
+			description = describeDifferences(finalStateAfter(r.apply(before.old, last, noneKnown)),
+				finalStateAfter(other.apply(before.new, last, noneKnown)))
 		}
 		return Violation{ID: f.id, Description: description, Basis: other.basis(f.rules)}
 	}, func(f *Fault) {
@@ -75,7 +76,9 @@ func (r *SearchTarget) comparisonSpace(other *SearchTarget) searchSpace[statePai
 			if len(before.stops) == 0 || len(after.stops) == 0 {
 				return outcome[statePair]{}
 			}
-			out := outcome[statePair]{violations: slices.DeleteFunc(after.violations, func(f ruleViolation) bool { return containsViolation(before.violations, f.id) })}
+			out := outcome[statePair]{violations: slices.DeleteFunc(after.violations, func(f ruleViolation) bool {
+				return containsViolation(before.violations, f.id)
+			})}
 			for _, old := range before.stops {
 				if i := slices.IndexFunc(after.stops, func(s branchPoint[*state]) bool { return s.then == old.then }); i >= 0 {
 					out.stops = append(out.stops, branchPoint[statePair]{old.then, statePair{old.at, after.stops[i].at}})

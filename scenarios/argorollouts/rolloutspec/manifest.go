@@ -208,9 +208,11 @@ func selectRollout(f *manifest.Set, path, selector string) (manifest.Object, err
 	case len(found) == 1:
 		return found[0], nil
 	case len(found) == 0:
-		return manifest.Object{}, fmt.Errorf("%s has no Rollout %s%s; there are %s", path, selector, suggest.Hint(selector, names), abbreviateList(names))
+		return manifest.Object{}, fmt.Errorf("%s has no Rollout %s%s; there are %s", path, selector,
+			suggest.Hint(selector, names), abbreviateList(names))
 	}
-	return manifest.Object{}, fmt.Errorf("%s has %d Rollouts, %s: say which, such as %s#%s", path, len(found), abbreviateList(names), path, names[0])
+	return manifest.Object{}, fmt.Errorf("%s has %d Rollouts, %s: say which, such as %s#%s", path, len(found),
+		abbreviateList(names), path, names[0])
 }
 
 // abbreviateList joins the first five names and counts the rest.
@@ -251,7 +253,8 @@ func Read(f *manifest.Set, ro manifest.Object) (*ParsedRollout, error) { return 
 // read implements Read. createsRollout is true if the drill creates the user's Rollout itself
 // instead of copying its values.
 func read(f *manifest.Set, ro manifest.Object, createsRollout bool) (*ParsedRollout, error) {
-	r := &ParsedRollout{manifestReader: manifestReader{manifests: f, from: ro, UserRollout: &UserRollout{Location: ro.Location(), Name: qualifiedName(ro)}}}
+	r := &ParsedRollout{manifestReader: manifestReader{manifests: f, from: ro,
+		UserRollout: &UserRollout{Location: ro.Location(), Name: qualifiedName(ro)}}}
 	if flaw := manifest.InvalidReason(ro); flaw != "" {
 		return nil, errors.New(flaw)
 	}
@@ -343,7 +346,8 @@ func (r *manifestReader) checkStrategy(known []scenario.Param) error {
 		return errors.New("spec.strategy.blueGreen: this scenario is about a canary; blue-green and rollout take it")
 	case !blue && !hasParam(known, "steps"):
 		return errors.New("spec.strategy.canary: this scenario is about a blue-green Rollout; rollback-window, canary-abort and rollout take it")
-	case !blue && r.typed.Spec.Strategy.Canary.TrafficRouting == nil && !strings.Contains(known[routing].Bounds, string(rollouts.RoutingNone)):
+	case !blue && r.typed.Spec.Strategy.Canary.TrafficRouting == nil &&
+		!strings.Contains(known[routing].Bounds, string(rollouts.RoutingNone)):
 		return errors.New("spec.strategy.canary.trafficRouting: there is none, so that pods are the weights, and this scenario is about weights; canary-abort and rollout take it")
 	}
 	return nil

@@ -23,7 +23,8 @@ func describePrediction(name, manifest string) string {
 	if err != nil {
 		return err.Error()
 	}
-	key, err := s.Predict(scenario.Input{Params: params, Versions: plan.ModelVersions(p.Cells[0].Versions), Capabilities: cluster.CapabilitiesOf(p.Cells[0].Provider)})
+	key, err := s.Predict(scenario.Input{Params: params, Versions: plan.ModelVersions(p.Cells[0].Versions),
+		Capabilities: cluster.CapabilitiesOf(p.Cells[0].Provider)})
 	if err != nil {
 		return err.Error()
 	}
@@ -45,8 +46,10 @@ func describePrediction(name, manifest string) string {
 func TestManifestsArePredictedOrRejected(t *testing.T) {
 	t.Parallel()
 	manifests := []string{
-		"pauses.yaml", "subsets.yaml", "analysed.yaml", "nginx.yaml", "basic.yaml", "blue-green.yaml", "exported.yaml#cart", "exported.yaml#shop/pay",
-		"exported.yaml", "exported.yaml#card", "no-router.yaml", "deployments-strategy.yaml", "quoted-weight.yaml", "patch.yaml", "template.yaml", "gone.yaml",
+		"pauses.yaml", "subsets.yaml", "analysed.yaml", "nginx.yaml", "basic.yaml", "blue-green.yaml",
+		"exported.yaml#cart", "exported.yaml#shop/pay",
+		"exported.yaml", "exported.yaml#card", "no-router.yaml", "deployments-strategy.yaml", "quoted-weight.yaml",
+		"patch.yaml", "template.yaml", "gone.yaml",
 	}
 	for _, name := range []string{"rollout", "rollback-window", "canary-abort", "canary-superseded", "canary-autoscaled", "blue-green"} {
 		t.Run(name, func(t *testing.T) {

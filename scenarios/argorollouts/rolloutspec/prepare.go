@@ -90,7 +90,8 @@ func (r *manifestReader) prepareTemplate(ro *v1alpha1.Rollout) error {
 
 // stripPodSpec reduces a pod template to what a simulated pod needs.
 func (r *manifestReader) stripPodSpec(path string, template *corev1.PodTemplateSpec) {
-	spec, kept := template.Spec, corev1.PodSpec{TerminationGracePeriodSeconds: new(int64), ReadinessGates: []corev1.PodReadinessGate{{ConditionType: readinessGate}}}
+	spec, kept := template.Spec, corev1.PodSpec{TerminationGracePeriodSeconds: new(int64),
+		ReadinessGates: []corev1.PodReadinessGate{{ConditionType: readinessGate}}}
 	for _, c := range spec.Containers {
 		kept.Containers = append(kept.Containers, corev1.Container{Name: c.Name, Image: c.Image, Ports: c.Ports})
 	}

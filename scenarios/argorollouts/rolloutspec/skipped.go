@@ -17,8 +17,12 @@ var skippedStepKinds = []struct {
 	left string
 }{
 	{"analysis", func() Passed { return Passed{Analysis: &v1alpha1.RolloutAnalysis{}} }, "no AnalysisRun is made"},
-	{"experiment", func() Passed { return Passed{Experiment: &v1alpha1.RolloutExperimentStep{}} }, "its pods and their traffic are left out"},
-	{"setHeaderRoute", func() Passed { return Passed{SetHeaderRoute: &v1alpha1.SetHeaderRoute{}} }, "requests that it sends to the canary by their headers are not counted"},
+	{"experiment", func() Passed {
+		return Passed{Experiment: &v1alpha1.RolloutExperimentStep{}}
+	}, "its pods and their traffic are left out"},
+	{"setHeaderRoute", func() Passed {
+		return Passed{SetHeaderRoute: &v1alpha1.SetHeaderRoute{}}
+	}, "requests that it sends to the canary by their headers are not counted"},
 	{"setMirrorRoute", func() Passed { return Passed{SetMirrorRoute: &v1alpha1.SetMirrorRoute{}} }, "mirrored requests are not counted"},
 	{"plugin", func() Passed { return Passed{Plugin: &v1alpha1.PluginStep{}} }, "the plugin is not called"},
 }

@@ -175,7 +175,8 @@ func (s Steps) Check() error {
 			return scenario.NewFieldError(field+".setWeight", "%d is no weight, expected 0 to 100", *w)
 		}
 		if p := step.Pause; p != nil && p.Duration != nil && p.Duration.Std()%time.Second != 0 {
-			return scenario.NewFieldError(field+".pause.duration", "%s is no whole number of seconds, which is what Rollouts counts in", p.Duration)
+			return scenario.NewFieldError(field+".pause.duration", "%s is no whole number of seconds, which is what Rollouts counts in",
+				p.Duration)
 		}
 		if c := step.SetCanaryScale; c != nil {
 			if c.Weight != nil && (*c.Weight < 0 || *c.Weight > 100) {
@@ -247,5 +248,6 @@ func (s Step) model() rollouts.CanaryStep {
 		return rollouts.PauseForever()
 	}
 	c := s.SetCanaryScale
-	return rollouts.CanaryStep{SetCanaryScale: &rollouts.CanaryScale{Replicas: c.Replicas, Weight: c.Weight, MatchTrafficWeight: c.MatchTrafficWeight}}
+	return rollouts.CanaryStep{SetCanaryScale: &rollouts.CanaryScale{Replicas: c.Replicas, Weight: c.Weight,
+		MatchTrafficWeight: c.MatchTrafficWeight}}
 }

@@ -41,7 +41,8 @@ func (r *manifestReader) checkSupported(createsRollout bool) error {
 	}
 	const at = "spec.strategy.canary."
 	routing := canary.TrafficRouting
-	if canary.PingPong != nil && (!createsRollout || routing == nil || routing.Istio == nil || routing.Istio.DestinationRule != nil || len(routing.Istio.VirtualServices) > 1 || canary.StableService != "") {
+	if canary.PingPong != nil && (!createsRollout || routing == nil || routing.Istio == nil ||
+		routing.Istio.DestinationRule != nil || len(routing.Istio.VirtualServices) > 1 || canary.StableService != "") {
 		return errors.New(at + "pingPong: the model knows Services that take turns with Istio only, behind one VirtualService and without other Services, and only in scenario rollout")
 	}
 	if routing == nil {
@@ -50,7 +51,8 @@ func (r *manifestReader) checkSupported(createsRollout bool) error {
 	routers := manifest.Routers(r.from)
 	switch {
 	case r.router() == "":
-		return fmt.Errorf(at+"trafficRouting%s: that is no router which Argo Rollouts knows, so no weight would ever be written", strings.Join(append([]string{""}, routers...), "."))
+		return fmt.Errorf(at+"trafficRouting%s: that is no router which Argo Rollouts knows, so no weight would ever be written",
+			strings.Join(append([]string{""}, routers...), "."))
 	case len(routers) > 1:
 		return fmt.Errorf(at+"trafficRouting has %s: the model knows one router at a time", strings.Join(routers, " and "))
 	case routing.MaxTrafficWeight != nil && *routing.MaxTrafficWeight != 100:
@@ -121,10 +123,11 @@ func (r *manifestReader) router() string {
 func (r *manifestReader) values() map[string]paramValue {
 	spec := r.typed.Spec
 	out := map[string]paramValue{
-		"replicas":                r.replicas(),
-		"progressDeadlineSeconds": newParamValue("spec.progressDeadlineSeconds", intOrDefault(spec.ProgressDeadlineSeconds, progressDeadline), spec.ProgressDeadlineSeconds != nil),
-		"progressDeadlineAbort":   newParamValue("spec.progressDeadlineAbort", spec.ProgressDeadlineAbort, spec.ProgressDeadlineAbort),
-		"rollbackWindow":          newParamValue("spec.rollbackWindow", 0, false),
+		"replicas": r.replicas(),
+		"progressDeadlineSeconds": newParamValue("spec.progressDeadlineSeconds",
+			intOrDefault(spec.ProgressDeadlineSeconds, progressDeadline), spec.ProgressDeadlineSeconds != nil),
+		"progressDeadlineAbort": newParamValue("spec.progressDeadlineAbort", spec.ProgressDeadlineAbort, spec.ProgressDeadlineAbort),
+		"rollbackWindow":        newParamValue("spec.rollbackWindow", 0, false),
 	}
 	if spec.RollbackWindow != nil {
 		out["rollbackWindow"] = newParamValue("spec.rollbackWindow.revisions", spec.RollbackWindow.Revisions, true)
@@ -208,7 +211,8 @@ func (r *manifestReader) replicas() paramValue {
 func (r *manifestReader) clampDelay(p scenario.Param, v paramValue) any {
 	var low, high int
 	n, isNumber := v.of.(int)
-	if _, err := fmt.Sscanf(p.Bounds, "%d to %d", &low, &high); err != nil || !isNumber || !strings.HasSuffix(p.Name, "DelaySeconds") || low <= n && n <= high {
+	if _, err := fmt.Sscanf(p.Bounds, "%d to %d", &low, &high); err != nil || !isNumber ||
+		!strings.HasSuffix(p.Name, "DelaySeconds") || low <= n && n <= high {
 		return v.of
 	}
 	got := min(max(n, low), high)

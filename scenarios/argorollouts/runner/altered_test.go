@@ -31,7 +31,8 @@ func where(resource string, match func(*series.View) bool) objectSelector {
 }
 
 var (
-	rollout, sets, routes, services = where(runner.Rollouts, nil), where(runner.ReplicaSets, nil), where(runner.VirtualServices, nil), where(runner.Services, nil)
+	rollout, sets, routes, services = where(runner.Rollouts, nil), where(runner.ReplicaSets,
+		nil), where(runner.VirtualServices, nil), where(runner.Services, nil)
 
 	scaler   = where(autoscaling.HPAs, nil)
 	degraded = where(runner.Rollouts, func(v *series.View) bool { return v.Status.Phase == "Degraded" })
@@ -86,7 +87,8 @@ func add(step string, f recording.Record) alteration {
 }
 
 func addLogLine(step string, process int, message string) alteration {
-	return add(step, recording.Record{Log: &recording.Log{Component: argorollouts.Name, Process: process, Line: `{"msg":"` + message + `"}`}})
+	return add(step, recording.Record{Log: &recording.Log{Component: argorollouts.Name, Process: process,
+		Line: `{"msg":"` + message + `"}`}})
 }
 
 func dropLogLines(text string) alteration {
@@ -104,14 +106,17 @@ func setReconcileCount(n float64) alteration {
 				f.Sample.Value = n * runner.BoolValue(f.T > tp.Facts[tp.StepBegin(quiet)].T).Num
 			}
 		}
-		add(quiet, recording.Record{Sample: &recording.Sample{Series: count, Labels: map[string]string{"name": runner.RolloutName}, Value: n}})(tp)
+		add(quiet, recording.Record{Sample: &recording.Sample{Series: count, Labels: map[string]string{"name": runner.RolloutName},
+			Value: n}})(tp)
 	}
 }
 
 // failAtStep truncates the recording after step and marks the step as failed.
 func failAtStep(step string) alteration {
 	return func(tp *enginetest.Recording) {
-		i := slices.IndexFunc(tp.Facts, func(f recording.Record) bool { return f.Step != nil && f.Step.Name == step && f.Step.Phase == "end" })
+		i := slices.IndexFunc(tp.Facts, func(f recording.Record) bool {
+			return f.Step != nil && f.Step.Name == step && f.Step.Phase == "end"
+		})
 		tp.Facts[i].Step.Error, tp.Facts = "a healthy controller: not reached", tp.Facts[:i+1]
 	}
 }
@@ -155,8 +160,10 @@ var alterations = map[string]map[string][]alteration{
 		"final-v2": {sets.setFrom("5: retry", 1, "status", "availableReplicas")},
 		"size-v1":  {sets.writeAgain("5: retry", 13, "spec", "replicas")},
 	},
-	reported + "3724-a-preview-loses-its-pod-argo-rollouts-v1.8.3-1": {"analysis-2": {asRelease("v1.8.4")}, "active": {asRelease("v1.9.2")}},
-	reported + "5006-ping-pong-argo-rollouts-v1.10.1-1":              {"weights": {rollout.setFrom("3: promote", "ping", "status", "canary", "stablePingPong")}},
+	reported + "3724-a-preview-loses-its-pod-argo-rollouts-v1.8.3-1": {"analysis-2": {asRelease("v1.8.4")},
+		"active": {asRelease("v1.9.2")}},
+	reported + "5006-ping-pong-argo-rollouts-v1.10.1-1": {"weights": {rollout.setFrom("3: promote",
+		"ping", "status", "canary", "stablePingPong")}},
 	// An analysis fails and is retried. After a failed preview analysis the two releases behave
 	// differently.
 	moved + "analysed-argo-rollouts-v1.8.2-1":              nil,
@@ -208,7 +215,8 @@ var alterations = map[string]map[string][]alteration{
 		"syncs":               {scaler.setFrom(update, nil)},
 		"quiet-autoscaler":    {rollout.writeAgain(quiet, 17, "spec", "replicas")},
 	},
-	scaled + "at-a-pause-by-subsets-argo-rollouts-v1.8.2-1":  {"v1-becomes-ready-weights": {at30.writeAgain("11 pods of v1 are ready", nil)}},
+	scaled + "at-a-pause-by-subsets-argo-rollouts-v1.8.2-1": {"v1-becomes-ready-weights": {at30.writeAgain("11 pods of v1 are ready",
+		nil)}},
 	scaled + "at-a-pause-and-dynamic-argo-rollouts-v1.8.3-1": {"stable-sizes": {sized("v1", 12).setFrom(update, 13, "spec", "replicas")}},
 	scaled + "issue-4847-a-canary-pod-is-adopted-argo-rollouts-v1.10.1-1": {
 		"replicas": {rollout.setFrom(update, 10, "spec", "replicas")}, "desired": {scaler.setFrom(update, 10, "status", "desiredReplicas")},
@@ -221,11 +229,13 @@ var alterations = map[string]map[string][]alteration{
 		"steps":         {rollout.setFrom(start, 2, "status", "currentStepIndex")},
 		"canary-sizes":  {sets.setFrom(start, nil)},
 		"promotion":     {dropLogLines("Completed all")},
-		"revisions": {rollout.setFrom(start, "9", "metadata", "annotations", runner.RevisionAnnotation), rollout.setFrom(start, "5f57f8dc9b", "status", "currentPodHash"),
+		"revisions": {rollout.setFrom(start, "9", "metadata", "annotations", runner.RevisionAnnotation),
+			rollout.setFrom(start, "5f57f8dc9b", "status", "currentPodHash"),
 			sets.writeAgain(start, "another", "metadata", "name")},
 	},
 	flight + "1.8-to-1.9-when-scaling-1": {
-		"nobody-writes": {sized("v2", 3).writeAgain(away, 4, "spec", "replicas"), rollout.writeAgain(away, nil)}, "weights": {routes.setFrom(start, nil)},
+		"nobody-writes": {sized("v2", 3).writeAgain(away, 4, "spec", "replicas"), rollout.writeAgain(away, nil)},
+		"weights":       {routes.setFrom(start, nil)},
 	},
 	flight + "1.8-to-1.9-when-aborting-1":                      {"abort-status": {rollout.setFrom(start, false, "status", "abort")}},
 	flight + "with-dynamicStableScale-from-v1.8.3-to-v1.9.2-1": {"weights": {routes.setFrom("the rest of v1 becomes ready", nil)}},
@@ -260,12 +270,16 @@ func TestAlteredOutcomes(t *testing.T) {
 		claim string
 		want  judge.Status
 	}{
-		"an autoscaler that does not look after the end may want anything": {scaled + "at-a-pause-argo-rollouts-v1.9.2-1", scaler.setFrom(quiet, nil), "quiet-autoscaler", judge.Inconclusive},
-		"a controller that does not start leaves the rest untold":          {flight + "1.8-to-1.9-when-paused-1", failAtStep(start), "weights", judge.Inconclusive},
+		"an autoscaler that does not look after the end may want anything": {scaled + "at-a-pause-argo-rollouts-v1.9.2-1",
+			scaler.setFrom(quiet, nil), "quiet-autoscaler", judge.Inconclusive},
+		"a controller that does not start leaves the rest untold": {flight + "1.8-to-1.9-when-paused-1",
+			failAtStep(start), "weights", judge.Inconclusive},
 	} {
 		tp := enginetest.Load(t, c.dir)
 		c.alter(tp)
-		if v := tp.Verdict(); v.Outcome == judge.Pass || !slices.ContainsFunc(v.Claims, func(r judge.ClaimResult) bool { return r.ID == c.claim && r.Status == c.want }) {
+		if v := tp.Verdict(); v.Outcome == judge.Pass || !slices.ContainsFunc(v.Claims, func(r judge.ClaimResult) bool {
+			return r.ID == c.claim && r.Status == c.want
+		}) {
 			t.Errorf("%s: %s: %q", name, v.Outcome, v.Reasons)
 		}
 	}

@@ -151,7 +151,8 @@ func (s *Executor) editWeight(ctx context.Context, weight int) error {
 	const set = `{"op":"add","path":"/spec/http/1/route/%d/weight","value":%d}`
 	vs := newIstioObject("VirtualService", RolloutName, nil)
 	vs.SetNamespace(s.Stage.Namespace)
-	return s.Stage.Client.Patch(ctx, vs, client.RawPatch(types.JSONPatchType, fmt.Appendf(nil, "["+set+","+set+"]", 0, 100-weight, 1, weight)))
+	return s.Stage.Client.Patch(ctx, vs,
+		client.RawPatch(types.JSONPatchType, fmt.Appendf(nil, "["+set+","+set+"]", 0, 100-weight, 1, weight)))
 }
 
 // unpin removes the pod template hash from the selector of the stable or active Service. That
@@ -166,7 +167,9 @@ func (s *Executor) unpin(ctx context.Context, ro *v1alpha1.Rollout) error {
 	if err := cmp.Or(err, s.Stage.WaitUnchanged(ctx, Rollouts, settlePeriod, idleLimit)); err != nil {
 		return err
 	}
-	return s.Stage.Client.Patch(ctx, ro, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"annotations":{"reckon.dev/woken":"%d"}}}`, s.Stage.Clock.Now().Unix())))
+	return s.Stage.Client.Patch(ctx, ro,
+		client.RawPatch(types.MergePatchType,
+			fmt.Appendf(nil, `{"metadata":{"annotations":{"reckon.dev/woken":"%d"}}}`, s.Stage.Clock.Now().Unix())))
 }
 
 // endAnalyses applies patch to every AnalysisRun that has not completed.

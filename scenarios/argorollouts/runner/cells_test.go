@@ -4,7 +4,8 @@ package runner_test
 var cells = map[string][]string{
 	"rollout": {
 		"", "script: [update, unpin stable]", "script: [update, stop controller, promote, lose 2 stable, restart controller]",
-		"script: [update, {set: {dynamicStableScale: true}}, apply again]", "steps: [50, analysis], script: [update, analysis fails, retry, analysis passes]",
+		"script: [update, {set: {dynamicStableScale: true}}, apply again]",
+		"steps: [50, analysis], script: [update, analysis fails, retry, analysis passes]",
 	},
 	"blue-green": {
 		"", "previewReplicaCount: 0", "approval: none", "approval: seconds", "approval: seconds, promoteEarly: true", "course: abort",
@@ -27,7 +28,8 @@ var cells = map[string][]string{
 		"edit: replicas", "edit: replicas, newReplicas: 16, scaleBack: true", "edit: replicas, newReplicas: 0, scaleBack: true",
 	},
 	"canary-routing": {
-		"", "routes: omitted", "routes: omitted, header: scaled", "virtualServices: 2", "header: first", "header: scaled", "header: removed",
+		"", "routes: omitted", "routes: omitted, header: scaled", "virtualServices: 2", "header: first",
+		"header: scaled", "header: removed",
 		"header: scaled, course: third", "header: scaled, course: canary-lost", "header: scaled, course: degraded", "course: edited",
 		"course: edited, virtualServices: 2",
 	},
@@ -108,8 +110,10 @@ var cells = map[string][]string{
 // messages.
 var rejectedCells = map[string][]string{
 	"rollout": {
-		"script: [update, restart pods]", "script: [kill controller, update]", "script: [load 100, load 200]", "routing: subsets, script: [unpin stable]",
-		"script: [scale 0, stop controller, scale 5, load 150, restart controller]", "script: [restart pods, update at once]", "routing: none, script: [{set: {dynamicStableScale: true}}]",
+		"script: [update, restart pods]", "script: [kill controller, update]", "script: [load 100, load 200]",
+		"routing: subsets, script: [unpin stable]",
+		"script: [scale 0, stop controller, scale 5, load 150, restart controller]", "script: [restart pods, update at once]",
+		"routing: none, script: [{set: {dynamicStableScale: true}}]",
 	},
 	"blue-green": {
 		"course: updates", "previewReplicaCount: 5", "course: superseded-approved, previewReplicaCount: 0", "promoteEarly: true",
@@ -133,7 +137,8 @@ var rejectedCells = map[string][]string{
 		"dynamicStableScale: true", "steps: [], atWeight: 1", "atWeight: 101", "escape: pray",
 	},
 	"canary-abort": {
-		"replicas: 0", "replicas: 201", "steps: [50]", "stableMissing: 11", "canaryMissing: 6", "retry: at-once", "again: true", "quiet: 1s",
+		"replicas: 0", "replicas: 201", "steps: [50]", "stableMissing: 11", "canaryMissing: 6", "retry: at-once",
+		"again: true", "quiet: 1s",
 		"ramp: 1ms",
 	},
 	"canary-sizes": {

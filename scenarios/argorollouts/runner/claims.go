@@ -58,7 +58,8 @@ func (p *RolloutPlan) SequenceClaim(id, sentence, of string, rules ...rollouts.R
 
 // FinalValueClaim claims that the named series ends at the simulated final value.
 func (p *RolloutPlan) FinalValueClaim(id, sentence, of string, rules ...rollouts.Rule) judge.Claim {
-	return p.NewClaim(id, sentence, judge.Final{Of: of, Want: series.Number(float64(p.modelValue(of)(p.Final()))), Window: p.DrillWindow()}, rules...)
+	return p.NewClaim(id, sentence,
+		judge.Final{Of: of, Want: series.Number(float64(p.modelValue(of)(p.Final()))), Window: p.DrillWindow()}, rules...)
 }
 
 // WeightsClaim claims the sequence of canary weights.
@@ -90,35 +91,41 @@ func isWeightWithheld(r *rollouts.Row) bool { return r.Err != "" || r.BlockedBy 
 
 // SizesClaim claims the sequence of spec.replicas values of a version's ReplicaSet.
 func (p *RolloutPlan) SizesClaim(id, version string) judge.Claim {
-	return p.SequenceClaim(id, "the ReplicaSet of "+version+" takes exactly these sizes, in this order", SizeSeries(version), p.SizeRules()...)
+	return p.SequenceClaim(id, "the ReplicaSet of "+version+" takes exactly these sizes, in this order",
+		SizeSeries(version), p.SizeRules()...)
 }
 
 // SizeRules returns the model rules that decide ReplicaSet sizes for the Rollout's strategy.
 func (p *RolloutPlan) SizeRules() []rollouts.Rule {
 	switch {
 	case p.isBlueGreen():
-		return []rollouts.Rule{rollouts.RulePreviewSize, rollouts.RuleCheckPoint, rollouts.RuleScaling, rollouts.RuleKeptAtFull, rollouts.RuleAbortDelay}
+		return []rollouts.Rule{rollouts.RulePreviewSize, rollouts.RuleCheckPoint, rollouts.RuleScaling,
+			rollouts.RuleKeptAtFull, rollouts.RuleAbortDelay}
 	case p.IsBasicCanary():
 		return []rollouts.Rule{rollouts.RuleBasicCounts, rollouts.RuleApproximate, rollouts.RuleSurgeAndUnavailable}
 	}
-	return []rollouts.Rule{rollouts.RuleCounts, rollouts.RuleFloor, rollouts.RuleCanaryScale, rollouts.RuleScaling, rollouts.RuleScaleDown, rollouts.RuleIntermediate, rollouts.RuleDelaysAbort}
+	return []rollouts.Rule{rollouts.RuleCounts, rollouts.RuleFloor, rollouts.RuleCanaryScale, rollouts.RuleScaling,
+		rollouts.RuleScaleDown, rollouts.RuleIntermediate, rollouts.RuleDelaysAbort}
 }
 
 // StepIndexClaim claims the sequence of canary step indices.
 func (p *RolloutPlan) StepIndexClaim() judge.Claim {
-	return p.SequenceClaim("steps", "the step index takes exactly these values, in this order", SeriesStepIndex, rollouts.RuleReset, rollouts.RuleAtDesired, rollouts.RuleWindowSkips)
+	return p.SequenceClaim("steps", "the step index takes exactly these values, in this order", SeriesStepIndex,
+		rollouts.RuleReset, rollouts.RuleAtDesired, rollouts.RuleWindowSkips)
 }
 
 // AbortStatusClaim claims the sequence of status.abort values, which shows whether an abort
 // persists.
 func (p *RolloutPlan) AbortStatusClaim(id string) judge.Claim {
-	return p.SequenceClaim(id, "status.abort takes exactly these values (1 = aborted), in this order", SeriesAbort, rollouts.RuleBranchC, rollouts.RuleRemoveAbort)
+	return p.SequenceClaim(id, "status.abort takes exactly these values (1 = aborted), in this order",
+		SeriesAbort, rollouts.RuleBranchC, rollouts.RuleRemoveAbort)
 }
 
 // AbortEventsClaim claims how many RolloutAborted events the controller logs.
 func (p *RolloutPlan) AbortEventsClaim(id string, rules ...rollouts.Rule) judge.Claim {
 	n := p.Count(rollouts.EventAborted)
-	return p.NewClaim(id, "how often the controller logs RolloutAborted", judge.Count{Of: SeriesAbortEvents, Min: n, Max: n, LivenessSeries: SeriesLogLines, Window: p.DrillWindow()}, rules...)
+	return p.NewClaim(id, "how often the controller logs RolloutAborted",
+		judge.Count{Of: SeriesAbortEvents, Min: n, Max: n, LivenessSeries: SeriesLogLines, Window: p.DrillWindow()}, rules...)
 }
 
 // PromotionClaim claims the reason that the controller logs for the promotion, or that it never
@@ -127,7 +134,8 @@ func (p *RolloutPlan) PromotionClaim() judge.Claim {
 	if _, ok := p.Completed(); ok {
 		return p.promotionReasonsClaim("promotion", "the controller logs this reason for the promotion, once")
 	}
-	return p.NewClaim("promotion", "the controller never promotes", judge.Count{Of: SeriesCompleted, LivenessSeries: SeriesLogLines, Window: p.DrillWindow()}, p.promotionRules()...)
+	return p.NewClaim("promotion", "the controller never promotes",
+		judge.Count{Of: SeriesCompleted, LivenessSeries: SeriesLogLines, Window: p.DrillWindow()}, p.promotionRules()...)
 }
 
 func (p *RolloutPlan) promotionReasonsClaim(id, sentence string) judge.Claim {
@@ -139,7 +147,8 @@ func (p *RolloutPlan) promotionReasonsClaim(id, sentence string) judge.Claim {
 			}
 		}
 	}
-	return p.NewClaim(id, sentence, judge.Sequence{Of: SeriesCompleted, Want: reasons, LivenessSeries: SeriesLogLines, Window: p.DrillWindow()}, p.promotionRules()...)
+	return p.NewClaim(id, sentence, judge.Sequence{Of: SeriesCompleted, Want: reasons, LivenessSeries: SeriesLogLines,
+		Window: p.DrillWindow()}, p.promotionRules()...)
 }
 
 func (p *RolloutPlan) promotionRules() []rollouts.Rule {
@@ -153,7 +162,8 @@ func (p *RolloutPlan) promotionRules() []rollouts.Rule {
 // than spec.replicas, and of how many were available when that weight was set.
 func (p *RolloutPlan) ExposureCheck(version string) judge.Extremum {
 	weight, available, _ := p.MaxWeightWhile(version, p.Spec.Replicas)
-	out := judge.Extremum{Of: SeriesWeight, While: NewCondition(AvailableSeries(version), judge.Less, p.Spec.Replicas), Want: float64(weight), Window: p.DrillWindow()}
+	out := judge.Extremum{Of: SeriesWeight, While: NewCondition(AvailableSeries(version), judge.Less, p.Spec.Replicas),
+		Want: float64(weight), Window: p.DrillWindow()}
 	if weight > 0 {
 		out.First = &judge.FirstAt{Of: AvailableSeries(version), Want: float64(available), Unit: "available"}
 	}
@@ -204,5 +214,6 @@ const MinSelectorFlaps = 5
 // reconcile.
 func (p *RolloutPlan) FlappingClaim(id string, in series.Window) judge.Claim {
 	return p.NewClaim(id, `in the step "`+in.From+`" the canary Service goes to the aborted version and back, again and again`,
-		judge.Count{Of: SeriesSelectorSwitches, Min: MinSelectorFlaps, Max: judge.Unbounded, LivenessSeries: SeriesLogLines, Window: in}, rollouts.RuleCanaryService, rollouts.RuleServiceBack)
+		judge.Count{Of: SeriesSelectorSwitches, Min: MinSelectorFlaps, Max: judge.Unbounded, LivenessSeries: SeriesLogLines, Window: in},
+		rollouts.RuleCanaryService, rollouts.RuleServiceBack)
 }

@@ -23,11 +23,13 @@ func (p *RolloutPlan) chart(limits map[string]float64) judge.Chart {
 	case !p.IsBasicCanary():
 		panel("canary weight", "%", p.predictedLine(SeriesWeight, "VirtualService"))
 		if p.Ramp == 0 { // otherwise no claim covers these series
-			panel("version that traffic leads to", "", judge.Line{Series: SeriesCanaryTarget, Label: "canary"}, judge.Line{Series: SeriesStableTarget, Label: "stable"})
+			panel("version that traffic leads to", "", judge.Line{Series: SeriesCanaryTarget, Label: "canary"},
+				judge.Line{Series: SeriesStableTarget, Label: "stable"})
 		}
 	}
 	for _, v := range p.Versions {
-		panel("ReplicaSet of "+v, "pods", p.predictedLine(SizeSeries(v), "wanted"), judge.Line{Series: AvailableSeries(v), Label: "available"})
+		panel("ReplicaSet of "+v, "pods", p.predictedLine(SizeSeries(v), "wanted"),
+			judge.Line{Series: AvailableSeries(v), Label: "available"})
 	}
 	panel("load per available pod", "x", judge.Line{Series: p.Guards.selected(limits)[0].Name, Label: "overload"})
 	return out
@@ -53,7 +55,8 @@ func (p *RolloutPlan) table() judge.Table {
 	var before []string
 	last := p.Start
 	for _, r := range append([]rollouts.Row{p.Start}, p.Rows...) {
-		cells, moved := []string{r.Move}, !slices.Contains([]string{"", "own", "ready", "elapse", "edited"}, strings.Split(r.Move, " ")[0]) && r.Move != last.Move
+		cells, moved := []string{r.Move},
+			!slices.Contains([]string{"", "own", "ready", "elapse", "edited"}, strings.Split(r.Move, " ")[0]) && r.Move != last.Move
 		for _, v := range p.Versions {
 			cells = append(cells, fmt.Sprintf("%d of %d", r.Available[v], r.Size[v]))
 			moved = moved || r.Available[v] < last.Available[v] || r.Available[v] > last.Available[v] && r.Available[v] == r.Size[v]
@@ -66,8 +69,10 @@ func (p *RolloutPlan) table() judge.Table {
 			events = append(slices.Clip(events), map[bool]string{true: "an analysis begins", false: "the analysis is over"}[r.Analysing])
 		}
 		_, routes := p.routingColumns(&r)
-		if moved || len(events) > 0 || r.Err != last.Err || r.Abort != last.Abort || !maps.Equal(r.Size, last.Size) || !slices.Equal(routes, before) {
-			t.Rows = append(t.Rows, slices.Concat(cells, routes, []string{decidedBy(&r, r.Weight != last.Weight), strings.Join(events, "; ")}))
+		if moved || len(events) > 0 || r.Err != last.Err || r.Abort != last.Abort || !maps.Equal(r.Size, last.Size) ||
+			!slices.Equal(routes, before) {
+			t.Rows = append(t.Rows,
+				slices.Concat(cells, routes, []string{decidedBy(&r, r.Weight != last.Weight), strings.Join(events, "; ")}))
 		}
 		last, before = r, routes
 	}

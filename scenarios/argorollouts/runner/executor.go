@@ -64,7 +64,8 @@ type Executor struct {
 
 // NewExecutor plans params, which must be a DrillParams, and returns an executor for the plan.
 func NewExecutor(params any, st *driver.Driver) *Executor {
-	return &Executor{RolloutPlan: planOf(scenario.Input{Params: params, Capabilities: st.Capabilities, Versions: st.Versions}), Stage: st, controllerVersion: st.Versions[scenario.ArgoRollouts]}
+	return &Executor{RolloutPlan: planOf(scenario.Input{Params: params, Capabilities: st.Capabilities, Versions: st.Versions}),
+		Stage: st, controllerVersion: st.Versions[scenario.ArgoRollouts]}
 }
 
 // ScriptStep is a named action that appears as a step in the recording.
@@ -82,7 +83,9 @@ func (s *Executor) Run(ctx context.Context, steps ...ScriptStep) error {
 		steps = append(steps, ScriptStep{StepSettle, s.waitUntilIdle})
 	}
 	err := s.RunSetUp(ctx)
-	for _, step := range append(steps, ScriptStep{StepQuiet, func(ctx context.Context) error { return s.Stage.WaitQuietPeriod(ctx, s.Quiet) }}) {
+	for _, step := range append(steps, ScriptStep{StepQuiet, func(ctx context.Context) error {
+		return s.Stage.WaitQuietPeriod(ctx, s.Quiet)
+	}}) {
 		if err == nil {
 			err = s.Stage.RunStep(ctx, step.Name, step.Do)
 		}

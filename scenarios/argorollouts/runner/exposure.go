@@ -40,20 +40,24 @@ func (p *RolloutPlan) StatusExposureClaims() ([]judge.Claim, []series.Definition
 		if i == len(phases)-1 {
 			in.To = StepQuiet
 		}
-		claims = append(claims, p.NewClaim(numberedID("exposure", len(claims)+1), fmt.Sprintf("in the step %q, the greatest weight of the canary while some of its pods are missing", phase.Title),
-			judge.Extremum{Of: SeriesStatusWeight, While: NewCondition(SeriesCanaryIncomplete, judge.Equal, 1), Want: float64(weight), Window: in}, rollouts.RuleBranchF1, rollouts.RuleBranchF2, rollouts.RuleWindowSkips))
+		claims = append(claims, p.NewClaim(numberedID("exposure", len(claims)+1),
+			fmt.Sprintf("in the step %q, the greatest weight of the canary while some of its pods are missing", phase.Title),
+			judge.Extremum{Of: SeriesStatusWeight, While: NewCondition(SeriesCanaryIncomplete, judge.Equal, 1),
+				Want: float64(weight), Window: in}, rollouts.RuleBranchF1, rollouts.RuleBranchF2, rollouts.RuleWindowSkips))
 	}
 	if claims == nil {
 		return nil, nil
 	}
 	return claims, []series.Definition{
 		DefineStatusWeight(SeriesStatusWeight),
-		DefineRolloutSeries(SeriesCanaryIncomplete, "1 while the status counts some of the canary's pods beside those of a full stable version, and not all", func(v *series.View) (series.Value, bool) {
-			if v.Spec.Replicas == nil {
-				return series.Value{}, false
-			}
-			canary := v.Status.AvailableReplicas - *v.Spec.Replicas
-			return BoolValue(v.Status.StableRS != v.Status.CurrentPodHash && 0 < canary && canary < *v.Spec.Replicas), true
-		}),
+		DefineRolloutSeries(SeriesCanaryIncomplete,
+			"1 while the status counts some of the canary's pods beside those of a full stable version, and not all",
+			func(v *series.View) (series.Value, bool) {
+				if v.Spec.Replicas == nil {
+					return series.Value{}, false
+				}
+				canary := v.Status.AvailableReplicas - *v.Spec.Replicas
+				return BoolValue(v.Status.StableRS != v.Status.CurrentPodHash && 0 < canary && canary < *v.Spec.Replicas), true
+			}),
 	}
 }

@@ -41,11 +41,17 @@ type guardMetric struct {
 }
 
 var guardMetrics = map[string]guardMetric{
-	Overload:          {(*trafficLoad).overload, OverloadLimit, "x", "load on each available pod of the busiest version, in units of its fair share", "(share of the traffic x replicas) / max(available, 1)"},
-	CanaryOverload:    {(*trafficLoad).canaryOverload, OverloadLimit, "x", "load on each available canary pod, in units of its fair share", "(weight/100 x replicas) / max(available, 1)"},
-	MissingPods:       {(*trafficLoad).missingPods, MissingLimit, "pods", "pods that the versions with traffic lack", "replicas - available pods of the versions with traffic"},
-	MissingPercent:    {(*trafficLoad).missingPercent, missingPercentLimit, "%", "pods that are wanted and available in no version", "100 x (replicas - available pods of all versions) / replicas"},
-	NoReadyPodTraffic: {(*trafficLoad).noReadyPodTraffic, NoReadyPodTrafficLimit, "%", "traffic that leads to a version without an available pod", "percent of the traffic for versions with 0 available pods"},
+	Overload: {(*trafficLoad).overload, OverloadLimit, "x",
+		"load on each available pod of the busiest version, in units of its fair share",
+		"(share of the traffic x replicas) / max(available, 1)"},
+	CanaryOverload: {(*trafficLoad).canaryOverload, OverloadLimit, "x", "load on each available canary pod, in units of its fair share",
+		"(weight/100 x replicas) / max(available, 1)"},
+	MissingPods: {(*trafficLoad).missingPods, MissingLimit, "pods", "pods that the versions with traffic lack",
+		"replicas - available pods of the versions with traffic"},
+	MissingPercent: {(*trafficLoad).missingPercent, missingPercentLimit, "%", "pods that are wanted and available in no version",
+		"100 x (replicas - available pods of all versions) / replicas"},
+	NoReadyPodTraffic: {(*trafficLoad).noReadyPodTraffic, NoReadyPodTrafficLimit, "%",
+		"traffic that leads to a version without an available pod", "percent of the traffic for versions with 0 available pods"},
 }
 
 func (g guardMetric) description() string { return g.doc + ": " + g.formula }

@@ -87,7 +87,8 @@ func (c *CanaryParams) Remarks() []string { return append(c.Steps.Notes(), c.Man
 // control.
 func (c CanaryParams) Check(on Environment) error {
 	if c.DynamicStableScale && c.MinPodsPerReplicaSet > 0 {
-		return scenario.NewFieldError("minPodsPerReplicaSet", "does not go with dynamicStableScale here: the order in which both ReplicaSets are sized would decide")
+		return scenario.NewFieldError("minPodsPerReplicaSet",
+			"does not go with dynamicStableScale here: the order in which both ReplicaSets are sized would decide")
 	}
 	return cmp.Or(on.CheckMinPods(c.MinPodsPerReplicaSet, c.Replicas), CheckSteps("steps", c.Steps))
 }

@@ -64,7 +64,8 @@ func (p *RolloutPlan) create(ctx context.Context, st *driver.Driver) error {
 
 // manifestPaths returns the manifests to apply before creating the Rollout.
 func (p *RolloutPlan) manifestPaths() (out []string) {
-	if slices.ContainsFunc(p.Spec.Steps, func(s rollouts.CanaryStep) bool { return s.Analysis }) || p.isBlueGreen() && p.Spec.BlueGreen.Analysis {
+	if slices.ContainsFunc(p.Spec.Steps, func(s rollouts.CanaryStep) bool { return s.Analysis }) ||
+		p.isBlueGreen() && p.Spec.BlueGreen.Analysis {
 		out = append(out, "upgrade/analysis.yaml")
 	}
 	switch {
@@ -124,10 +125,12 @@ func (p *RolloutPlan) addIstioRouting(c *v1alpha1.CanaryStrategy) {
 	}
 	istio := &v1alpha1.IstioTrafficRouting{VirtualService: &first}
 	if p.Spec.SecondService {
-		istio = &v1alpha1.IstioTrafficRouting{VirtualServices: []v1alpha1.IstioVirtualService{first, {Name: "drill-second", Routes: first.Routes}}}
+		istio = &v1alpha1.IstioTrafficRouting{VirtualServices: []v1alpha1.IstioVirtualService{first,
+			{Name: "drill-second", Routes: first.Routes}}}
 	}
 	if p.RoutesBySubsets() {
-		istio.DestinationRule = &v1alpha1.IstioDestinationRule{Name: RolloutName, CanarySubsetName: CanarySubset, StableSubsetName: StableSubset}
+		istio.DestinationRule = &v1alpha1.IstioDestinationRule{Name: RolloutName, CanarySubsetName: CanarySubset,
+			StableSubsetName: StableSubset}
 	} else {
 		c.CanaryService, c.StableService = CanaryService, StableService
 	}
@@ -171,11 +174,13 @@ func ToCanarySteps(steps []rollouts.CanaryStep) []v1alpha1.CanaryStep {
 		case step.Pause != nil:
 			out[i].Pause = &v1alpha1.RolloutPause{Duration: intOrStringOf(&step.Pause.Seconds)}
 		case c != nil:
-			out[i].SetCanaryScale = &v1alpha1.SetCanaryScale{Replicas: int32Of(c.Replicas), Weight: int32Of(c.Weight), MatchTrafficWeight: c.MatchTrafficWeight}
+			out[i].SetCanaryScale = &v1alpha1.SetCanaryScale{Replicas: int32Of(c.Replicas), Weight: int32Of(c.Weight),
+				MatchTrafficWeight: c.MatchTrafficWeight}
 		case step.Analysis:
 			out[i].Analysis = scriptedAnalysis()
 		case step.Header == rollouts.HeaderSet:
-			out[i].SetHeaderRoute = &v1alpha1.SetHeaderRoute{Name: HeaderRoute, Match: []v1alpha1.HeaderRoutingMatch{{HeaderName: "x-canary", HeaderValue: &v1alpha1.StringMatch{Exact: "yes"}}}}
+			out[i].SetHeaderRoute = &v1alpha1.SetHeaderRoute{Name: HeaderRoute,
+				Match: []v1alpha1.HeaderRoutingMatch{{HeaderName: "x-canary", HeaderValue: &v1alpha1.StringMatch{Exact: "yes"}}}}
 		default:
 			out[i].SetHeaderRoute = &v1alpha1.SetHeaderRoute{Name: HeaderRoute}
 		}

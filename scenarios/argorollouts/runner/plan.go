@@ -173,7 +173,9 @@ func (p *RolloutPlan) CheckSettles(version string) error {
 // healthy.
 func (on Environment) CheckMinPods(minPods, replicas int) error {
 	if minPods > replicas && replicas > 0 && !on.Rules.MinPodsCappedToReplicas {
-		return scenario.NewFieldError("minPodsPerReplicaSet", "%d is more than the %d replicas: Argo Rollouts %s never calls such a Rollout healthy (v1.10 and later do)", minPods, replicas, on.Version)
+		return scenario.NewFieldError("minPodsPerReplicaSet",
+			"%d is more than the %d replicas: Argo Rollouts %s never calls such a Rollout healthy (v1.10 and later do)",
+			minPods, replicas, on.Version)
 	}
 	return nil
 }

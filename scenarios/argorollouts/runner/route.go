@@ -68,13 +68,15 @@ func (p *RolloutPlan) resolveNames() objectNames {
 // ReadRouting fills the routing fields of w from the Services, VirtualServices and
 // DestinationRules. each yields all objects of a resource, and version maps a pod template hash to
 // a version name. For other routers it uses the weights in the Rollout's status.
-func (p *RolloutPlan) ReadRouting(w *rollouts.World, each func(resource string, yield func(*series.View)), version func(hash string) string) {
+func (p *RolloutPlan) ReadRouting(w *rollouts.World, each func(resource string, yield func(*series.View)),
+	version func(hash string) string) {
 	names, noted := p.names(), w.Status.Weights
 	if w.Weight = noted.Canary; p.Spec.Routing == rollouts.RoutingSubsets {
 		w.Subsets = rollouts.Subsets{Canary: noted.CanaryVersion, Stable: noted.StableVersion}
 	}
 	each(Services, func(v *series.View) {
-		of := map[string]*rollouts.Service{names.canary: &w.CanaryService, names.stable: &w.StableService, names.active: &w.ActiveService, names.preview: &w.PreviewService}
+		of := map[string]*rollouts.Service{names.canary: &w.CanaryService, names.stable: &w.StableService,
+			names.active: &w.ActiveService, names.preview: &w.PreviewService}
 		if s := of[v.Metadata.Name]; s != nil {
 			_, managed := v.Metadata.Annotations[v1alpha1.ManagedByRolloutsKey]
 			*s = rollouts.Service{Selector: version(selectorHash(v)), Managed: managed}

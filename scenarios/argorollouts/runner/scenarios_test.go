@@ -47,7 +47,8 @@ func eachScenario(t *testing.T, test func(*testing.T, scenario.Scenario)) {
 // input returns a scenario's defaults with the given YAML overrides.
 func input(t testing.TB, s scenario.Scenario, version string, params ...string) scenario.Input {
 	t.Helper()
-	in := scenario.Input{Params: s.Defaults(), Capabilities: cluster.CapabilitiesOf(cluster.Embedded), Versions: map[string]string{scenario.ArgoRollouts: version, scenario.Kubernetes: "v1.34.2"}}
+	in := scenario.Input{Params: s.Defaults(), Capabilities: cluster.CapabilitiesOf(cluster.Embedded),
+		Versions: map[string]string{scenario.ArgoRollouts: version, scenario.Kubernetes: "v1.34.2"}}
 	if s.Name() == "upgrade-mid-flight" {
 		params = append([]string{upgradePaths[version]}, params...)
 	}
@@ -139,10 +140,14 @@ func TestAcceptedParametersCanBeJudged(t *testing.T) {
 		rapid.Check(t, func(rt *rapid.T) {
 			params := rapid.SliceOfN(rapid.SampledFrom(cells[s.Name()]), 1, 3).Draw(rt, "cells")
 			if s.Name() != "blue-green" && rapid.Bool().Draw(rt, "other steps") {
-				step := rapid.SampledFrom([]string{"0", "10", "50", "100", "pause", "pause forever", "{setCanaryScale: {replicas: 3}}", "{setCanaryScale: {matchTrafficWeight: true}}"})
-				params = append(params, fmt.Sprintf("minPodsPerReplicaSet: %d, steps: [%s]", rapid.IntRange(0, 4).Draw(rt, "minPods"), strings.Join(rapid.SliceOfN(step, 0, 5).Draw(rt, "steps"), ", ")))
+				step := rapid.SampledFrom([]string{"0", "10", "50", "100", "pause", "pause forever",
+					"{setCanaryScale: {replicas: 3}}", "{setCanaryScale: {matchTrafficWeight: true}}"})
+				params = append(params,
+					fmt.Sprintf("minPodsPerReplicaSet: %d, steps: [%s]", rapid.IntRange(0, 4).Draw(rt, "minPods"),
+						strings.Join(rapid.SliceOfN(step, 0, 5).Draw(rt, "steps"), ", ")))
 			}
-			in := input(t, s, rapid.SampledFrom(versions).Draw(rt, "version"), append(params, fmt.Sprint("replicas: ", 12-rapid.IntRange(0, 12).Draw(rt, "fewer")))...)
+			in := input(t, s, rapid.SampledFrom(versions).Draw(rt, "version"),
+				append(params, fmt.Sprint("replicas: ", 12-rapid.IntRange(0, 12).Draw(rt, "fewer")))...)
 			if s.Check(in.Params, in.Versions) != nil {
 				return
 			}
@@ -203,7 +208,8 @@ func TestNotesExplainSurprisingScripts(t *testing.T) {
 func TestABlueGreenRollbackThatIsStuckIsNoted(t *testing.T) {
 	t.Parallel()
 	s, _ := scenarios.Get("blue-green")
-	for params, stuck := range map[string]bool{"course: rollback, rollbackWindow: 3": true, "course: rollback": false, "course: rollback-early": false} {
+	for params, stuck := range map[string]bool{"course: rollback, rollbackWindow: 3": true, "course: rollback": false,
+		"course: rollback-early": false} {
 		if notes := predict(t, s, input(t, s, "v1.8.2", params)).Notes; strings.Contains(strings.Join(notes, "; "), "is stuck") != stuck {
 			t.Errorf("%s: %q", params, notes)
 		}

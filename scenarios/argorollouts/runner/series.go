@@ -102,36 +102,61 @@ const WriteLogPattern = `"msg":"((?:Patched: |Patched conditions|Switched select
 // definitions returns the series that every plan uses.
 func (p *RolloutPlan) definitions() []series.Definition {
 	defs := []series.Definition{
-		DefineRolloutSeries(SeriesReplicas, "spec.replicas", func(v *series.View) (series.Value, bool) { return intValue(v.Spec.Replicas), v.Spec.Replicas != nil }),
-		DefineRolloutSeries(SeriesStepIndex, "status.currentStepIndex", func(v *series.View) (series.Value, bool) { return intValue(v.Status.CurrentStepIndex), true }),
-		DefineRolloutSeries(SeriesPaused, "1 while the status has a pause condition", func(v *series.View) (series.Value, bool) { return BoolValue(len(v.Status.PauseConditions) > 0), true }),
-		DefineRolloutSeries(SeriesAbort, "status.abort", func(v *series.View) (series.Value, bool) { return BoolValue(v.Status.Abort), true }),
-		DefineRolloutSeries(SeriesPhase, "status.phase", func(v *series.View) (series.Value, bool) { return series.Text(v.Status.Phase), v.Status.Phase != "" }),
+		DefineRolloutSeries(SeriesReplicas, "spec.replicas", func(v *series.View) (series.Value, bool) {
+			return intValue(v.Spec.Replicas), v.Spec.Replicas != nil
+		}),
+		DefineRolloutSeries(SeriesStepIndex, "status.currentStepIndex", func(v *series.View) (series.Value, bool) {
+			return intValue(v.Status.CurrentStepIndex), true
+		}),
+		DefineRolloutSeries(SeriesPaused, "1 while the status has a pause condition", func(v *series.View) (series.Value, bool) {
+			return BoolValue(len(v.Status.PauseConditions) > 0), true
+		}),
+		DefineRolloutSeries(SeriesAbort, "status.abort", func(v *series.View) (series.Value, bool) {
+			return BoolValue(v.Status.Abort),
+				true
+		}),
+		DefineRolloutSeries(SeriesPhase, "status.phase", func(v *series.View) (series.Value, bool) {
+			return series.Text(v.Status.Phase), v.Status.Phase != ""
+		}),
 		DefineRolloutSeries(SeriesPromoted, "1 when the wanted ReplicaSet is the stable one", func(v *series.View) (series.Value, bool) {
 			return BoolValue(v.Status.StableRS == v.Status.CurrentPodHash), v.Status.CurrentPodHash != ""
 		}),
-		DefineLogSeries(SeriesCompleted, "reason of a completed update", `"msg":"Rollout completed update to revision \d+ \([^)]*\): ([^"]+)"`),
+		DefineLogSeries(SeriesCompleted, "reason of a completed update",
+			`"msg":"Rollout completed update to revision \d+ \([^)]*\): ([^"]+)"`),
 		DefineLogSeries(SeriesAbortEvents, "RolloutAborted events", `"event_reason":"RolloutAborted"`),
 		DefineLogSeries(SeriesEvents, "messages of the controller's events", `"event_reason":"[^"]*","level":"[^"]*","msg":"([^"]*)"`),
 		DefineLogSeries(SeriesWrites, "what the controller wrote", WriteLogPattern),
 		DefineLogSeries(SeriesReconciles, "passes", `"msg":"(Reconciliation completed)"`),
 		DefineLogSeries(SeriesSelectorSwitches, "selectors that the controller moved", `"event_reason":"SwitchService"`),
 		DefineLogSeries(SeriesRestartedPods, "pods that the controller evicts for a restart", `restarting Pod that's older`),
-		{Name: SeriesRunningAnalyses, Doc: "analyses that run", Sum: &series.SumOfObjects{Resource: AnalysisRuns, Value: func(v *series.View) (float64, bool) { return BoolValue(isAnalysisRunning(v)).Num, true }}},
+		{Name: SeriesRunningAnalyses, Doc: "analyses that run",
+			Sum: &series.SumOfObjects{Resource: AnalysisRuns, Value: func(v *series.View) (float64, bool) {
+				return BoolValue(isAnalysisRunning(v)).Num, true
+			}}},
 		DefineLogSeries(SeriesLogLines, "lines of the controller's log", `^.`),
-		{Name: SeriesControllerCPU, Unit: "s", Doc: "CPU seconds of the controller", Sample: &series.FromSample{Series: "process_cpu_seconds_total"}},
+		{Name: SeriesControllerCPU, Unit: "s", Doc: "CPU seconds of the controller",
+			Sample: &series.FromSample{Series: "process_cpu_seconds_total"}},
 	}
 	size := func(v *series.View) series.Value { return intValue(v.Spec.Replicas) }
 	for _, v := range p.Versions {
 		defs = append(defs, p.defineReplicaSetSeries(SizeSeries(v), "spec.replicas of "+v, v, size),
-			p.defineReplicaSetSeries(AvailableSeries(v), "status.availableReplicas of "+v, v, func(v *series.View) series.Value { return intValue(&v.Status.AvailableReplicas) }),
+			p.defineReplicaSetSeries(AvailableSeries(v), "status.availableReplicas of "+v, v, func(v *series.View) series.Value {
+				return intValue(&v.Status.AvailableReplicas)
+			}),
 			p.definePodSeries("pods."+v, v),
-			DefineDerivedSeries(servingSeries(v), "pods", "available pods of "+v+" that have not ended", slices.Min, AvailableSeries(v), "pods."+v),
-			p.defineReplicaSetSeries("hash."+v, "hash, as a number, of "+v, v, func(v *series.View) series.Value { return hashValue(v.Metadata.Labels[hashLabel]) }))
+			DefineDerivedSeries(servingSeries(v), "pods", "available pods of "+v+" that have not ended",
+				slices.Min, AvailableSeries(v), "pods."+v),
+			p.defineReplicaSetSeries("hash."+v, "hash, as a number, of "+v, v, func(v *series.View) series.Value {
+				return hashValue(v.Metadata.Labels[hashLabel])
+			}))
 	}
 	return slices.Concat(append(defs, p.defineReplicaSetSeries(SeriesTotalPods, "wanted pods of all versions", "", size)),
-		p.defineVersionSeries(SeriesStable, "the stable version", Rollouts, func(v *series.View) (string, bool) { return v.Status.StableRS, true }),
-		p.defineVersionSeries(SeriesCurrent, "the wanted version", Rollouts, func(v *series.View) (string, bool) { return v.Status.CurrentPodHash, true }),
+		p.defineVersionSeries(SeriesStable, "the stable version", Rollouts, func(v *series.View) (string, bool) {
+			return v.Status.StableRS,
+				true
+		}),
+		p.defineVersionSeries(SeriesCurrent, "the wanted version", Rollouts,
+			func(v *series.View) (string, bool) { return v.Status.CurrentPodHash, true }),
 		p.routingSeries())
 }
 
@@ -140,9 +165,11 @@ func (p *RolloutPlan) routingSeries() []series.Definition {
 	names := p.names()
 	to := func(name, role, service, subset string) []series.Definition {
 		if p.RoutesBySubsets() {
-			return p.defineVersionSeries(name, "the version that the "+role+" subset leads to", DestinationRules, func(v *series.View) (string, bool) { return subsetHash(v, subset) })
+			return p.defineVersionSeries(name, "the version that the "+role+" subset leads to", DestinationRules,
+				func(v *series.View) (string, bool) { return subsetHash(v, subset) })
 		}
-		return p.defineVersionSeries(name, "the version that the "+role+" Service leads to", Services, func(v *series.View) (string, bool) { return selectorHash(v), v.Metadata.Name == service })
+		return p.defineVersionSeries(name, "the version that the "+role+" Service leads to", Services,
+			func(v *series.View) (string, bool) { return selectorHash(v), v.Metadata.Name == service })
 	}
 	switch {
 	case p.isBlueGreen():
@@ -151,11 +178,14 @@ func (p *RolloutPlan) routingSeries() []series.Definition {
 		return nil
 	}
 	defs := []series.Definition{
-		{Name: SeriesWeight, Unit: "%", Doc: "canary weight of the VirtualService", Object: &series.FromObject{Resource: VirtualServices, Value: p.WeightReader(names.virtualService)}},
-		{Name: SeriesSecondWeight, Unit: "%", Doc: "canary weight of the second VirtualService", Object: &series.FromObject{Resource: VirtualServices, Value: p.WeightReader(names.second)}},
-		{Name: SeriesHeaderRoute, Doc: "1 while the VirtualService has the managed route", Object: &series.FromObject{Resource: VirtualServices, Value: func(v *series.View) (series.Value, bool) {
-			return BoolValue(hasHeader(v)), v.Metadata.Name == names.virtualService
-		}}},
+		{Name: SeriesWeight, Unit: "%", Doc: "canary weight of the VirtualService",
+			Object: &series.FromObject{Resource: VirtualServices, Value: p.WeightReader(names.virtualService)}},
+		{Name: SeriesSecondWeight, Unit: "%", Doc: "canary weight of the second VirtualService",
+			Object: &series.FromObject{Resource: VirtualServices, Value: p.WeightReader(names.second)}},
+		{Name: SeriesHeaderRoute, Doc: "1 while the VirtualService has the managed route",
+			Object: &series.FromObject{Resource: VirtualServices, Value: func(v *series.View) (series.Value, bool) {
+				return BoolValue(hasHeader(v)), v.Metadata.Name == names.virtualService
+			}}},
 	}
 	if names.ingress != "" {
 		defs = []series.Definition{DefineStatusWeight(SeriesWeight)}
@@ -164,7 +194,8 @@ func (p *RolloutPlan) routingSeries() []series.Definition {
 		defs[0].Name = "weight-ping"
 		return slices.Concat(defs, to("ping", "ping", names.canary, ""), to("pong", "pong", names.stable, ""), pingPongSeries())
 	}
-	return slices.Concat(defs, to(SeriesCanaryTarget, "canary", names.canary, names.canarySubset), to(SeriesStableTarget, "stable", names.stable, names.stableSubset))
+	return slices.Concat(defs, to(SeriesCanaryTarget, "canary", names.canary, names.canarySubset),
+		to(SeriesStableTarget, "stable", names.stable, names.stableSubset))
 }
 
 // pingPongSeries derives the canary and stable series from the ping and pong Services, which swap
@@ -173,8 +204,11 @@ func pingPongSeries() []series.Definition {
 	const turned = "ping-is-stable"
 	pick := func(in []float64) float64 { return in[1+int(in[0])] }
 	return []series.Definition{
-		DefineRolloutSeries(turned, "1 while ping is the stable Service", func(v *series.View) (series.Value, bool) { return BoolValue(pingIsStable(v)), true }),
-		DefineDerivedSeries(SeriesWeight, "%", "weight of the canary's Service", func(in []float64) float64 { return pick([]float64{in[0], in[1], 100 - in[1]}) }, turned, "weight-ping"),
+		DefineRolloutSeries(turned, "1 while ping is the stable Service",
+			func(v *series.View) (series.Value, bool) { return BoolValue(pingIsStable(v)), true }),
+		DefineDerivedSeries(SeriesWeight, "%", "weight of the canary's Service", func(in []float64) float64 {
+			return pick([]float64{in[0], in[1], 100 - in[1]})
+		}, turned, "weight-ping"),
 		DefineDerivedSeries(SeriesCanaryTarget, "", "the version that the canary's Service leads to", pick, turned, "ping", "pong"),
 		DefineDerivedSeries(SeriesStableTarget, "", "the version that the stable Service leads to", pick, turned, "pong", "ping"),
 	}
@@ -195,7 +229,8 @@ func (p *RolloutPlan) WeightReader(name string) func(*series.View) (series.Value
 	return func(v *series.View) (series.Value, bool) {
 		for _, http := range v.Spec.HTTP {
 			for _, r := range http.Route {
-				canary := p.RoutesBySubsets() && r.Destination.Subset == names.canarySubset || !p.RoutesBySubsets() && r.Destination.Host == names.canary
+				canary := p.RoutesBySubsets() && r.Destination.Subset == names.canarySubset ||
+					!p.RoutesBySubsets() && r.Destination.Host == names.canary
 				if canary && http.Name == names.route && v.Metadata.Name == name {
 					return series.Number(float64(r.Weight)), true
 				}
@@ -213,24 +248,28 @@ func (p *RolloutPlan) defineVersionSeries(name, doc, resource string, hash func(
 		inputs = append(inputs, "hash."+v)
 	}
 	return []series.Definition{
-		{Name: inputs[0], Doc: "hash, as a number, of " + doc, Object: &series.FromObject{Resource: resource, Value: func(v *series.View) (series.Value, bool) {
-			text, ok := hash(v)
-			return hashValue(text), ok
-		}}},
-		DefineDerivedSeries(name, "", doc+" (1 = v1, 0 = none)", func(in []float64) float64 { return min(in[0], float64(slices.Index(in[1:], in[0])+1)) }, inputs...),
+		{Name: inputs[0], Doc: "hash, as a number, of " + doc,
+			Object: &series.FromObject{Resource: resource, Value: func(v *series.View) (series.Value, bool) {
+				text, ok := hash(v)
+				return hashValue(text), ok
+			}}},
+		DefineDerivedSeries(name, "", doc+" (1 = v1, 0 = none)", func(in []float64) float64 {
+			return min(in[0], float64(slices.Index(in[1:], in[0])+1))
+		}, inputs...),
 	}
 }
 
 // defineReplicaSetSeries defines a series read from the ReplicaSet of version, or summed over all
 // ReplicaSets if version is empty. It is 0 while no ReplicaSet exists.
 func (p *RolloutPlan) defineReplicaSetSeries(name, doc, version string, value func(*series.View) series.Value) series.Definition {
-	return series.Definition{Name: name, Unit: "pods", Doc: doc, Sum: &series.SumOfObjects{Resource: ReplicaSets, Value: func(v *series.View) (float64, bool) {
-		is := v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version
-		if p.Hashes != nil {
-			is = v.Metadata.Labels[hashLabel] == p.Hashes[version]
-		}
-		return value(v).Num, v.Spec.Replicas != nil && (is || version == "")
-	}}}
+	return series.Definition{Name: name, Unit: "pods", Doc: doc,
+		Sum: &series.SumOfObjects{Resource: ReplicaSets, Value: func(v *series.View) (float64, bool) {
+			is := v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version
+			if p.Hashes != nil {
+				is = v.Metadata.Labels[hashLabel] == p.Hashes[version]
+			}
+			return value(v).Num, v.Spec.Replicas != nil && (is || version == "")
+		}}}
 }
 
 // definePodSeries defines a series that counts a version's pods that are not being deleted. If pods
@@ -243,7 +282,8 @@ func (p *RolloutPlan) definePodSeries(name, version string) series.Definition {
 	lasts := func(v *series.View) (float64, bool) {
 		return 1, v.Metadata.Labels[label] == is && v.Metadata.DeletionTimestamp == ""
 	}
-	return series.Definition{Name: name, Unit: "pods", Doc: "pods of " + version, Sum: &series.SumOfObjects{Resource: Pods, Value: lasts, Default: new(float64(math.MaxInt32))}}
+	return series.Definition{Name: name, Unit: "pods", Doc: "pods of " + version,
+		Sum: &series.SumOfObjects{Resource: Pods, Value: lasts, Default: new(float64(math.MaxInt32))}}
 }
 
 // DefineRolloutSeries defines a series read from the Rollout object.
@@ -253,7 +293,8 @@ func DefineRolloutSeries(name, doc string, value func(*series.View) (series.Valu
 
 // DefineLogSeries defines a series of the controller's log lines that match expression.
 func DefineLogSeries(name, doc, expression string) series.Definition {
-	return series.Definition{Name: name, Doc: doc, Log: &series.FromLog{Component: argorollouts.Name, Match: regexp.MustCompile(expression)}}
+	return series.Definition{Name: name, Doc: doc,
+		Log: &series.FromLog{Component: argorollouts.Name, Match: regexp.MustCompile(expression)}}
 }
 
 // DefineDerivedSeries defines a series computed from other series.

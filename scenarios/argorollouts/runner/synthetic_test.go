@@ -50,12 +50,14 @@ func (tp *syntheticRecording) object(resource, name string, body obj) {
 		rv := uint64(len(tp.records) + 1)
 		body["metadata"] = obj{"name": name, "labels": obj{hashLabel: name}, "resourceVersion": fmt.Sprint(rv)}
 		raw, _ := json.Marshal(body)
-		tp.add(recording.Record{Object: &recording.Object{Change: recording.Modified, Resource: resource, Namespace: runner.RolloutName, Name: name, RV: rv, Body: raw}})
+		tp.add(recording.Record{Object: &recording.Object{Change: recording.Modified, Resource: resource,
+			Namespace: runner.RolloutName, Name: name, RV: rv, Body: raw}})
 	}
 }
 
 func (tp *syntheticRecording) event(reason, message string) {
-	tp.add(recording.Record{Log: &recording.Log{Component: argorollouts.Name, Line: fmt.Sprintf(`{"event_reason":%q,"level":"info","msg":%q}`, reason, message)}})
+	tp.add(recording.Record{Log: &recording.Log{Component: argorollouts.Name,
+		Line: fmt.Sprintf(`{"event_reason":%q,"level":"info","msg":%q}`, reason, message)}})
 }
 
 // second records one second of a running controller, with selector flaps if it is in a reconcile
@@ -67,15 +69,20 @@ func (tp *syntheticRecording) second(restless bool) {
 	}
 	tp.at += time.Second
 	tp.add(recording.Record{Sample: &recording.Sample{Series: "process_cpu_seconds_total", Value: tp.at.Seconds()}})
-	tp.add(recording.Record{Sample: &recording.Sample{Series: "rollout_reconcile_count", Labels: map[string]string{"name": runner.RolloutName}, Value: tp.reconciles}})
+	tp.add(recording.Record{Sample: &recording.Sample{Series: "rollout_reconcile_count",
+		Labels: map[string]string{"name": runner.RolloutName}, Value: tp.reconciles}})
 }
 
 func (tp *syntheticRecording) set(version string, size, available int) {
-	tp.object(runner.ReplicaSets, version, obj{"spec": obj{"replicas": size, "template": obj{"metadata": obj{"labels": obj{driver.VersionLabel: version}}}}, "status": obj{"availableReplicas": available}})
+	tp.object(runner.ReplicaSets, version,
+		obj{"spec": obj{"replicas": size, "template": obj{"metadata": obj{"labels": obj{driver.VersionLabel: version}}}},
+			"status": obj{"availableReplicas": available}})
 }
 
 func (tp *syntheticRecording) weight(name string, weight int, header bool) {
-	routes := []obj{{"name": runner.RouteName, "route": []obj{{"destination": obj{"host": runner.CanaryService, "subset": runner.CanarySubset}, "weight": weight}}}, {"name": runner.HeaderRoute}}
+	routes := []obj{{"name": runner.RouteName,
+		"route": []obj{{"destination": obj{"host": runner.CanaryService, "subset": runner.CanarySubset}, "weight": weight}}},
+		{"name": runner.HeaderRoute}}
 	tp.object(runner.VirtualServices, name, obj{"spec": obj{"http": routes[:1+int(runner.BoolValue(header).Num)]}})
 }
 
@@ -93,11 +100,14 @@ func (tp *syntheticRecording) row(r, before rollouts.Row) {
 	if r.WeightFirst {
 		tp.weight(runner.RolloutName, r.Weight, r.Header)
 	}
-	tp.object(runner.DestinationRules, runner.RolloutName, obj{"spec": obj{"subsets": []obj{{"name": "stable", "labels": obj{hashLabel: r.Subsets.Stable}}, {"name": "canary", "labels": obj{hashLabel: r.Subsets.Canary}}}}})
+	tp.object(runner.DestinationRules, runner.RolloutName,
+		obj{"spec": obj{"subsets": []obj{{"name": "stable", "labels": obj{hashLabel: r.Subsets.Stable}},
+			{"name": "canary", "labels": obj{hashLabel: r.Subsets.Canary}}}}})
 	tp.weight(runner.RolloutName, r.Weight, r.Header)
 	tp.weight("drill-second", r.SecondWeight, r.Header)
 	tp.object(runner.AnalysisRuns, runner.RolloutName, obj{"status": obj{"phase": map[bool]string{true: "Running"}[r.Analysing]}})
-	status := obj{"phase": r.Phase, "currentPodHash": r.Current, "stableRS": r.Stable, "currentStepIndex": r.Index, "abort": r.Abort, "pauseConditions": make([]obj, int(runner.BoolValue(r.Paused).Num))}
+	status := obj{"phase": r.Phase, "currentPodHash": r.Current, "stableRS": r.Stable, "currentStepIndex": r.Index,
+		"abort": r.Abort, "pauseConditions": make([]obj, int(runner.BoolValue(r.Paused).Num))}
 	tp.object(runner.Rollouts, runner.RolloutName, obj{"spec": obj{"replicas": r.Replicas}, "status": status})
 	for _, v := range tp.Versions {
 		tp.set(v, r.Size[v], r.Available[v])
@@ -167,7 +177,8 @@ func TestSimulatedRecordingSatisfiesPrediction(t *testing.T) {
 						t.Errorf("%s on %s: guard %s: %s, expected %g", cell, version, g.ID, g.Why, *g.Expected)
 					}
 				}
-				if wrong.Claims = slices.DeleteFunc(wrong.Claims, func(c judge.Claim) bool { return !contradicts(c, key) }); len(wrong.Claims) > 0 {
+				if wrong.Claims = slices.DeleteFunc(wrong.Claims,
+					func(c judge.Claim) bool { return !contradicts(c, key) }); len(wrong.Claims) > 0 {
 					for _, c := range tp.verdict(t, wrong).Claims {
 						if c.Status == judge.Held {
 							t.Errorf("%s on %s: claim %s of the release before holds: %s", cell, version, c.ID, c.Predicted)

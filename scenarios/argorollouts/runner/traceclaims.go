@@ -25,13 +25,15 @@ func (p *RolloutPlan) TraceClaims() []judge.Claim {
 	maxPods := float64(slices.Max(p.Sequence(rollouts.Row.Pods)))
 	out = append(out,
 		p.NewClaim("most-pods", "the greatest number of pods that all versions together are wanted to have",
-			judge.Bound{Of: SeriesTotalPods, Extreme: judge.Highest, Low: maxPods, High: maxPods, Unit: "pods", Window: p.DrillWindow()}, p.SizeRules()...),
+			judge.Bound{Of: SeriesTotalPods, Extreme: judge.Highest, Low: maxPods, High: maxPods, Unit: "pods", Window: p.DrillWindow()},
+			p.SizeRules()...),
 		p.SequenceClaim("paused", "the Rollout is paused and goes on exactly so (1 = paused)", SeriesPaused, pauses...),
 		p.AbortStatusClaim("abort"),
 		p.SequenceClaim("stable", "these versions are the stable one, in this order (1 = v1)", SeriesStable, p.promotionRules()...),
 		p.promotionReasonsClaim("promotions", "the controller logs exactly these reasons for promotions"))
 	for _, v := range p.Versions {
-		out = append(out, p.FinalValueClaim("final-"+v, "the available pods of "+v+" at the end", AvailableSeries(v), rollouts.RuleScaleDown))
+		out = append(out, p.FinalValueClaim("final-"+v, "the available pods of "+v+" at the end", AvailableSeries(v),
+			rollouts.RuleScaleDown))
 	}
 	return slices.Concat(out, p.analysisAndRestartClaims(), p.steadyStateClaims())
 }
@@ -50,13 +52,18 @@ func (p *RolloutPlan) analysisAndRestartClaims() (out []judge.Claim) {
 		n, _, _ := strings.Cut(phase.Title, ":")
 		in, last := StepWindow(phase.Title), phase.Stops[len(phase.Stops)-1]
 		if (phase.Start.Analysing || last.Row.Analysing) && !last.ControllerDown {
-			out = append(out, p.NewClaim("analysis-"+n, fmt.Sprintf("analyses that run after the step %q", phase.Title), judge.Final{Of: SeriesRunningAnalyses, Want: BoolValue(last.Row.Analysing), Window: in}, rule))
+			out = append(out, p.NewClaim("analysis-"+n, fmt.Sprintf("analyses that run after the step %q", phase.Title),
+				judge.Final{Of: SeriesRunningAnalyses, Want: BoolValue(last.Row.Analysing), Window: in}, rule))
 		}
 		if slices.ContainsFunc(phase.Stops, func(s rollouts.MoveResult) bool { return s.Move.Act == rollouts.ActRestart }) {
 			minAvailable, all := float64(slices.Min(phase.Sequence(rollouts.Row.Serving))), phase.Start.Pods()
 			out = append(out,
-				p.NewClaim("restarted-"+n, fmt.Sprintf("pods that are evicted in the step %q", phase.Title), judge.Count{Of: SeriesRestartedPods, Min: all, Max: all, LivenessSeries: SeriesLogLines, Window: in}, rollouts.RuleRestart),
-				p.NewClaim("least-"+n, "the fewest that are available meanwhile", judge.Bound{Of: AvailableSeries(phase.Start.Current), Extreme: judge.Lowest, Low: minAvailable, High: minAvailable, Unit: "pods", Window: in}, rollouts.RuleRestart))
+				p.NewClaim("restarted-"+n, fmt.Sprintf("pods that are evicted in the step %q", phase.Title),
+					judge.Count{Of: SeriesRestartedPods, Min: all, Max: all, LivenessSeries: SeriesLogLines, Window: in},
+					rollouts.RuleRestart),
+				p.NewClaim("least-"+n, "the fewest that are available meanwhile",
+					judge.Bound{Of: AvailableSeries(phase.Start.Current), Extreme: judge.Lowest, Low: minAvailable,
+						High: minAvailable, Unit: "pods", Window: in}, rollouts.RuleRestart))
 		}
 	}
 	return out
@@ -67,8 +74,10 @@ func (p *RolloutPlan) routingClaims() []judge.Claim {
 	switch {
 	case p.isBlueGreen():
 		return []judge.Claim{
-			p.SequenceClaim("active", "the active Service selects exactly these versions, in this order (1 = v1)", SeriesActive, rollouts.RuleActive, rollouts.RuleFastTrack),
-			p.SequenceClaim("preview", "the preview Service selects exactly these versions, in this order", SeriesPreview, rollouts.RulePreview),
+			p.SequenceClaim("active", "the active Service selects exactly these versions, in this order (1 = v1)",
+				SeriesActive, rollouts.RuleActive, rollouts.RuleFastTrack),
+			p.SequenceClaim("preview", "the preview Service selects exactly these versions, in this order",
+				SeriesPreview, rollouts.RulePreview),
 			p.noReadyPodClaim(rollouts.RuleActive),
 		}
 	case p.IsBasicCanary():
@@ -82,9 +91,12 @@ func (p *RolloutPlan) routingClaims() []judge.Claim {
 	}
 	leads := target + " leads to exactly these versions, in this order"
 	out := append([]judge.Claim{p.WeightsClaim(), p.StepIndexClaim()}, p.canaryTargetClaims("the canary "+leads, rule)...)
-	out = append(out, p.SequenceClaim("stable-to", "the stable "+leads, SeriesStableTarget, rule), p.noReadyPodClaim(rollouts.RuleBranchD, rollouts.RuleEarlyZero, rollouts.RuleSubsetGuard))
+	out = append(out, p.SequenceClaim("stable-to", "the stable "+leads, SeriesStableTarget, rule),
+		p.noReadyPodClaim(rollouts.RuleBranchD, rollouts.RuleEarlyZero, rollouts.RuleSubsetGuard))
 	if p.Spec.SecondService {
-		out = append(out, p.SequenceClaim("weights-second", "the second VirtualService's canary weight takes exactly these values, in this order", SeriesSecondWeight, rollouts.RuleSetWeightIn))
+		out = append(out, p.SequenceClaim("weights-second",
+			"the second VirtualService's canary weight takes exactly these values, in this order", SeriesSecondWeight,
+			rollouts.RuleSetWeightIn))
 	}
 	if !p.usesHeaderRoute() {
 		return out
@@ -93,7 +105,8 @@ func (p *RolloutPlan) routingClaims() []judge.Claim {
 	out = append(out, p.SequenceClaim("header", "the managed route is there and gone exactly so (1 = there)", SeriesHeaderRoute, rules...))
 	if i := slices.IndexFunc(p.Stops, func(s rollouts.MoveResult) bool { return s.Move.Act == rollouts.ActPromote }); i > 0 {
 		out = append(out, p.NewClaim("header-at-pause", "whether the managed route is there before the first promotion (1 = there)",
-			judge.Final{Of: SeriesHeaderRoute, Want: BoolValue(p.Stops[i-1].Row.Header), Window: series.Window{From: p.DrillWindow().From, To: p.Stops[i-1].Title}}, rules...))
+			judge.Final{Of: SeriesHeaderRoute, Want: BoolValue(p.Stops[i-1].Row.Header),
+				Window: series.Window{From: p.DrillWindow().From, To: p.Stops[i-1].Title}}, rules...))
 	}
 	return out
 }
@@ -108,7 +121,8 @@ func (p *RolloutPlan) noReadyPodClaim(rules ...rollouts.Rule) judge.Claim {
 			check.Low = max(check.Low, l.noReadyPodTraffic())
 		}
 	})
-	return p.NewClaim("to-nobody", "the greatest share of the traffic, in percent, that leads to a version without an available pod", check, rules...)
+	return p.NewClaim("to-nobody", "the greatest share of the traffic, in percent, that leads to a version without an available pod",
+		check, rules...)
 }
 
 // canaryTargetClaims claims which versions the canary Service or subset selects. For phases in
@@ -120,7 +134,8 @@ func (p *RolloutPlan) canaryTargetClaims(what string, rule rollouts.Rule) (out [
 			continue
 		}
 		if after == 0 && i > 0 {
-			out = append(out, p.NewClaim("canary-to", "before the step "+phase.Title+" "+what, p.canaryTargetCheck(phases[:i], phases[i-1].Title), rule))
+			out = append(out, p.NewClaim("canary-to", "before the step "+phase.Title+" "+what,
+				p.canaryTargetCheck(phases[:i], phases[i-1].Title), rule))
 		}
 		after, n = i+1, n+1
 		in := StepWindow(phase.Title)
@@ -135,7 +150,8 @@ func (p *RolloutPlan) canaryTargetClaims(what string, rule rollouts.Rule) (out [
 	case after == 0:
 		out = append(out, p.SequenceClaim("canary-to", what+" (1 = v1)", SeriesCanaryTarget, rule))
 	case after < len(phases) && !phases[after-1].IsHotLooping():
-		out = append(out, p.NewClaim("canary-to-after", "from the step "+phases[after].Title+" on "+what, p.canaryTargetCheck(phases[after:], StepQuiet), rule))
+		out = append(out, p.NewClaim("canary-to-after", "from the step "+phases[after].Title+" on "+what,
+			p.canaryTargetCheck(phases[after:], StepQuiet), rule))
 	}
 	return out
 }
@@ -184,13 +200,16 @@ func (p *RolloutPlan) steadyStateClaims() []judge.Claim {
 	}
 	switch {
 	case p.IsHotLooping():
-		return []judge.Claim{p.UnchangedClaim("quiet", "after the end nothing changes but the canary Service: no size, no weight", append(unchanged, SeriesStableTarget)...)}
+		return []judge.Claim{p.UnchangedClaim("quiet", "after the end nothing changes but the canary Service: no size, no weight",
+			append(unchanged, SeriesStableTarget)...)}
 	case !p.isBlueGreen() && !p.IsBasicCanary():
 		unchanged = append(unchanged, SeriesCanaryTarget, SeriesStableTarget)
 	}
-	return []judge.Claim{p.UnchangedClaim("quiet", "after the end nothing changes: no size, no selector, no weight, no write of the controller", append(unchanged, SeriesWrites)...), {
+	return []judge.Claim{p.UnchangedClaim("quiet",
+		"after the end nothing changes: no size, no selector, no weight, no write of the controller", append(unchanged, SeriesWrites)...), {
 		ID: "calm", Sentence: "after the end the controller's passes are few",
 		Basis: []string{"a pass that changes nothing is only followed by another where a timer is left"},
-		Check: judge.Count{Of: SeriesReconciles, Max: maxIdleReconcilesPerSecond * int(p.Quiet/time.Second), LivenessSeries: SeriesControllerCPU, For: p.Quiet, Window: StepWindow(StepQuiet)},
+		Check: judge.Count{Of: SeriesReconciles, Max: maxIdleReconcilesPerSecond * int(p.Quiet/time.Second),
+			LivenessSeries: SeriesControllerCPU, For: p.Quiet, Window: StepWindow(StepQuiet)},
 	}}
 }

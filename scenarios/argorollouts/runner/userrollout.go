@@ -49,7 +49,8 @@ func (p *RolloutPlan) routingObjects(pods *metav1.LabelSelector) (out []k8s.Obje
 	}
 	for _, name := range []string{names.virtualService, names.second} {
 		if name != "" {
-			out = append(out, newIstioObject("VirtualService", name, fields{"hosts": []any{names.rollout}, "http": []any{names.httpRoute()}}))
+			out = append(out, newIstioObject("VirtualService", name,
+				fields{"hosts": []any{names.rollout}, "http": []any{names.httpRoute()}}))
 		}
 	}
 	if names.ingress != "" {
@@ -83,7 +84,8 @@ func (n objectNames) httpRoute() fields {
 // stableIngress returns an Ingress for the stable Service. The controller creates the canary
 // Ingress.
 func (n objectNames) stableIngress() *networkingv1.Ingress {
-	backend := networkingv1.IngressBackend{Service: &networkingv1.IngressServiceBackend{Name: n.stable, Port: networkingv1.ServiceBackendPort{Number: 80}}}
+	backend := networkingv1.IngressBackend{Service: &networkingv1.IngressServiceBackend{Name: n.stable,
+		Port: networkingv1.ServiceBackendPort{Number: 80}}}
 	path := networkingv1.HTTPIngressPath{Path: "/", PathType: new(networkingv1.PathTypePrefix), Backend: backend}
 	return &networkingv1.Ingress{ObjectMeta: metav1.ObjectMeta{Name: n.ingress}, Spec: networkingv1.IngressSpec{
 		IngressClassName: new("nginx"),

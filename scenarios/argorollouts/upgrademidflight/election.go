@@ -65,12 +65,15 @@ func (k upgradePredictor) electionClaims() []judge.Claim {
 	in := k.DrillWindow()
 	basis := k.SourceRefs(rollouts.RuleLease, rollouts.RuleRelease)
 	return []judge.Claim{
-		{ID: "leaders", Sentence: "these controllers have the lease, in this order (1 is the first version, 2 the other)", Basis: basis, Check: leaderOrderCheck{in}},
+		{ID: "leaders", Sentence: "these controllers have the lease, in this order (1 is the first version, 2 the other)",
+			Basis: basis, Check: leaderOrderCheck{in}},
 		{
-			ID: "without-a-leader", Sentence: "from when the first version ends until the other leads it takes so long: the lease is not given back, and must be old enough",
-			Basis: basis, Check: leaderGapCheck{end: k.p.stepEnd()},
+			ID:       "without-a-leader",
+			Sentence: "from when the first version ends until the other leads it takes so long: the lease is not given back, and must be old enough",
+			Basis:    basis, Check: leaderGapCheck{end: k.p.stepEnd()},
 		},
-		{ID: "writers", Sentence: "a controller writes only while it leads", Basis: k.SourceRefs(rollouts.RuleLeaderStart), Check: leaderWritesCheck{in: in, end: k.p.stepEnd()}},
+		{ID: "writers", Sentence: "a controller writes only while it leads", Basis: k.SourceRefs(rollouts.RuleLeaderStart),
+			Check: leaderWritesCheck{in: in, end: k.p.stepEnd()}},
 	}
 }
 
@@ -204,7 +207,8 @@ func (c leaderWritesCheck) Eval(set *series.Set) (judge.Finding, error) {
 		}
 		points := wrote.Changes(in)
 		if len(points) == 0 || len(leads.Points) == 0 {
-			return judge.Inconclusivef("controller %d said %d times that it leads, and %d times that it wrote", n, len(leads.Points), len(points)), nil
+			return judge.Inconclusivef("controller %d said %d times that it leads, and %d times that it wrote",
+				n, len(leads.Points), len(points)), nil
 		}
 		lead := series.Interval{From: leads.Points[0].T, To: in.To}
 		if n == 1 {

@@ -18,7 +18,8 @@ func (p *Params) Plan(runner.Environment) *runner.RolloutPlan {
 	to, _ := rollouts.RulesFor(scenario.ModelVersion(p.To))
 	// Use the upgrade-noop model to find the upgrade's effect on a Rollout with an update in
 	// progress.
-	_, cause := rollouts.NewUpgradeHistory(rollouts.UpgradeTraits{Updated: true, Pauses: true, Paused: true, BareAnalysis: p.When == WhenAnalysing}, from.Group).ChangeVersion(to.Group)
+	_, cause := rollouts.NewUpgradeHistory(rollouts.UpgradeTraits{Updated: true, Pauses: true, Paused: true,
+		BareAnalysis: p.When == WhenAnalysing}, from.Group).ChangeVersion(to.Group)
 	c := p.setUp(from)
 	last, next := p.advanceToUpgrade(c)
 	p.checkUpgradePoint(c)
@@ -51,7 +52,9 @@ const rollbackRevisions = 3
 // setUp deploys v1. In the rolling-back case it also promotes v2.
 func (p *Params) setUp(from rollouts.Rules) *canary.Timeline {
 	spec := p.Model(p.AbortDelay)
-	if i := slices.IndexFunc(spec.Steps, func(s rollouts.CanaryStep) bool { return s.Pause != nil && s.Pause.Indefinite }); i >= 0 && p.When == WhenAnalysing {
+	if i := slices.IndexFunc(spec.Steps, func(s rollouts.CanaryStep) bool {
+		return s.Pause != nil && s.Pause.Indefinite
+	}); i >= 0 && p.When == WhenAnalysing {
 		spec.Steps[i] = rollouts.AnalysisStep()
 	}
 	if p.When != WhenRollingBack {
@@ -114,11 +117,15 @@ func readyHalf(c *canary.Timeline, version string) rollouts.RolloutMove {
 func (p *Params) checkUpgradePoint(c *canary.Timeline) {
 	s := c.Machine.Status()
 	rs := c.ReplicaSetOf(s.Current)
-	c.RejectIf(p.When != WhenRollingBack && s.FullyPromoted(), "steps", "%s never stops, so the update is over when the controller is replaced; expected a pause without end", p.Steps)
-	c.RejectIf(p.When == WhenAnalysing && !c.Machine.Analysing(), "steps", "with %s and %d replicas the update never gets to its analysis", p.Steps, p.Replicas)
+	c.RejectIf(p.When != WhenRollingBack && s.FullyPromoted(), "steps",
+		"%s never stops, so the update is over when the controller is replaced; expected a pause without end", p.Steps)
+	c.RejectIf(p.When == WhenAnalysing && !c.Machine.Analysing(), "steps", "with %s and %d replicas the update never gets to its analysis",
+		p.Steps, p.Replicas)
 	c.RejectIf(p.When == WhenPaused && !s.Paused, "steps", "with %s and %d replicas the update never gets to a pause", p.Steps, p.Replicas)
-	c.RejectIf((p.When == WhenScaling || p.When == WhenRollingBack && p.At == StopWhenIdle) && (rs.Available == 0 || rs.Available == rs.Size),
-		"steps", "with %s and %d replicas the first weight wants %d pods, of which there is none to wait for; expected one that wants at least 2", p.Steps, p.Replicas, rs.Size)
+	c.RejectIf((p.When == WhenScaling || p.When == WhenRollingBack && p.At == StopWhenIdle) &&
+		(rs.Available == 0 || rs.Available == rs.Size),
+		"steps", "with %s and %d replicas the first weight wants %d pods, of which there is none to wait for; expected one that wants at least 2",
+		p.Steps, p.Replicas, rs.Size)
 	c.RejectIf(p.When == WhenAborting && p.At == StopWhenIdle && !s.Abort, "steps", "%s: the abort does not last", p.Steps)
 }
 
@@ -131,7 +138,8 @@ func (p *Params) addShutdownPhase(c *canary.Timeline, last rollouts.RolloutMove)
 		rows := c.Result().Rows
 		rows[len(rows)-1].Events = nil
 	}
-	c.StartPhase(p.stepEnd(), rollouts.Do(map[string]rollouts.MoveKind{StopGracefully: rollouts.ActStop, StopByKill: rollouts.ActKill}[p.How]))
+	c.StartPhase(p.stepEnd(), rollouts.Do(map[string]rollouts.MoveKind{StopGracefully: rollouts.ActStop,
+		StopByKill: rollouts.ActKill}[p.How]))
 }
 
 // addPendingMove applies the move that the update waits for while the new controller is running.

@@ -69,8 +69,10 @@ func (k upgradePredictor) takeoverClaims() []judge.Claim {
 		{ID: "starts", Sentence: k.startDescription(), Basis: program, Check: judge.StepSucceeded{Step: k.p.stepStart()}},
 		{ID: "lives", Sentence: "it runs until the end", Basis: program, Check: judge.StepSucceeded{Step: stepQuiet}},
 		{
-			ID: "nobody-writes", Sentence: "while no controller runs, nothing that a controller writes is written", Basis: []string{"formula: nobody else writes weights, selectors and sizes"},
-			Check: judge.Quiet{Of: k.writtenByControllers(), For: k.p.Downtime.Std(), AbsentComponent: argorollouts.Name, Window: series.Window{From: stepNoController, To: stepNoController}},
+			ID: "nobody-writes", Sentence: "while no controller runs, nothing that a controller writes is written",
+			Basis: []string{"formula: nobody else writes weights, selectors and sizes"},
+			Check: judge.Quiet{Of: k.writtenByControllers(), For: k.p.Downtime.Std(), AbsentComponent: argorollouts.Name,
+				Window: series.Window{From: stepNoController, To: stepNoController}},
 		},
 		k.StepIndexClaim(),
 		k.AbortStatusClaim("abort-status"),
@@ -80,7 +82,8 @@ func (k upgradePredictor) takeoverClaims() []judge.Claim {
 		},
 	}
 	if k.p.At == StopWhenIdle { // otherwise it is unknown how much of its last reconcile the old controller completed
-		out = append(out, judge.Claim{ID: "goes-on", Sentence: k.resumeDescription(), Basis: k.sourceRefs(), Check: k.SequenceCheck(takes.Trace, runner.StepWindow(takes.Title), runner.SeriesStepIndex)})
+		out = append(out, judge.Claim{ID: "goes-on", Sentence: k.resumeDescription(), Basis: k.sourceRefs(),
+			Check: k.SequenceCheck(takes.Trace, runner.StepWindow(takes.Title), runner.SeriesStepIndex)})
 	}
 	if k.p.When == WhenAnalysing {
 		out = append(out, k.analysisCountClaim())

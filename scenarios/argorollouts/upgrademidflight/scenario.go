@@ -66,10 +66,12 @@ func (Scenario) Summary() string {
 
 func (Scenario) Defaults() any {
 	p := &Params{
-		From: "v1.8.3", To: "v1.9.2", When: WhenPaused, At: StopWhenIdle, How: StopGracefully, Meanwhile: true, Downtime: scenario.Duration(3 * time.Second),
-		Params: canary.DefaultParams(), AbortDelay: 15,
+		From: "v1.8.3", To: "v1.9.2", When: WhenPaused, At: StopWhenIdle, How: StopGracefully, Meanwhile: true,
+		Downtime: scenario.Duration(3 * time.Second),
+		Params:   canary.DefaultParams(), AbortDelay: 15,
 	}
-	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(30), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(60), rolloutspec.SetWeight(100)}
+	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(30), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(60),
+		rolloutspec.SetWeight(100)}
 	return p
 }
 
@@ -94,9 +96,11 @@ func (p *Params) Check(on runner.Environment) error {
 	case p.Replicas < 2:
 		return scenario.NewFieldError("replicas", "expected at least 2: of fewer pods none is missing while another is there")
 	case p.AbortDelay == 0:
-		return scenario.NewFieldError("abortScaleDownDelaySeconds", "0 is never, so that nothing follows the abort; expected -1 or at least 1")
+		return scenario.NewFieldError("abortScaleDownDelaySeconds",
+			"0 is never, so that nothing follows the abort; expected -1 or at least 1")
 	case p.When == WhenRollingBack && p.DynamicStableScale:
-		return scenario.NewFieldError("dynamicStableScale", "does not go with when: rolling-back here: v2 is scaled down before or after the next pod of v1 is seen")
+		return scenario.NewFieldError("dynamicStableScale",
+			"does not go with when: rolling-back here: v2 is scaled down before or after the next pod of v1 is seen")
 	case p.At == StopWhenIdle:
 		return nil
 	case p.When == WhenPaused || p.When == WhenAnalysing:
@@ -104,7 +108,8 @@ func (p *Params) Check(on runner.Environment) error {
 	case rollouts.Routing(p.Routing) == rollouts.RoutingNone:
 		return scenario.NewFieldError("at", "write does not go with routing: none, where no weight is written")
 	case p.When == WhenAborting && (p.DynamicStableScale || p.AbortDelay < 0 || p.Meanwhile):
-		return scenario.NewFieldError("at", "write and when: aborting go with meanwhile: false, abortScaleDownDelaySeconds and without dynamicStableScale only: the delay begins under the other version")
+		return scenario.NewFieldError("at",
+			"write and when: aborting go with meanwhile: false, abortScaleDownDelaySeconds and without dynamicStableScale only: the delay begins under the other version")
 	}
 	return nil
 }

@@ -59,9 +59,10 @@ func (s *upgradeScript) runPhase(ctx context.Context, phase rollouts.ScriptPhase
 		err = s.Stage.Controller.Start(ctx, s.p.To)
 		s.started = err == nil
 	case s.p.stepTakeover():
-		err = s.Stage.WaitForInNamespace(ctx, argorollouts.Namespace, "another leader", leases, 2*(leaseDuration+maxRetryInterval), func(v *series.View) bool {
-			return v.Metadata.Name == argorollouts.LeaseName && v.Spec.HolderIdentity != "" && v.Spec.HolderIdentity != s.leader
-		})
+		err = s.Stage.WaitForInNamespace(ctx, argorollouts.Namespace, "another leader", leases,
+			2*(leaseDuration+maxRetryInterval), func(v *series.View) bool {
+				return v.Metadata.Name == argorollouts.LeaseName && v.Spec.HolderIdentity != "" && v.Spec.HolderIdentity != s.leader
+			})
 	}
 	if err != nil {
 		return err

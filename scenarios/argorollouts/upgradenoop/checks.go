@@ -29,7 +29,8 @@ type tally struct {
 }
 
 func (t *tally) finding(total int) judge.Finding {
-	f := judge.Finding{Status: judge.Held, Observed: fmt.Sprintf("%d of %d", t.held, total), Samples: t.held + len(t.broken), Objects: t.refs}
+	f := judge.Finding{Status: judge.Held, Observed: fmt.Sprintf("%d of %d", t.held, total),
+		Samples: t.held + len(t.broken), Objects: t.refs}
 	switch {
 	case len(t.broken) > 0:
 		f.Status, f.Why = judge.Broken, abbreviateList(t.broken)
@@ -45,7 +46,8 @@ func (t *tally) finding(total int) judge.Finding {
 func describeLossyGap(set *series.Set, in series.Interval) string {
 	for _, g := range set.GapsOf([]string{rolloutResource, setResource, podResource}, in) {
 		if !g.Lossless {
-			return fmt.Sprintf("the %s was cut from %.3f s to %.3f s, which could hide a change", g.Source(), g.From.Seconds(), g.To.Seconds())
+			return fmt.Sprintf("the %s was cut from %.3f s to %.3f s, which could hide a change", g.Source(),
+				g.From.Seconds(), g.To.Seconds())
 		}
 	}
 	return ""
@@ -119,7 +121,8 @@ func (c idleCheck) Eval(set *series.Set) (judge.Finding, error) {
 		case got == "":
 			t.unclear = append(t.unclear, fmt.Sprintf("%s (%s) is not there", m.Key(), m.Location))
 		default:
-			t.unclear = append(t.unclear, fmt.Sprintf("%s (%s) is %s, expected %s", m.Key(), m.Location, got, expectedPhase(m.InventoryEntry)))
+			t.unclear = append(t.unclear,
+				fmt.Sprintf("%s (%s) is %s, expected %s", m.Key(), m.Location, got, expectedPhase(m.InventoryEntry)))
 		}
 	}
 	return t.finding(len(c.predictions)), nil
@@ -162,7 +165,8 @@ func (c crdAcceptanceCheck) Eval(set *series.Set) (judge.Finding, error) {
 	if len(lines) == 0 {
 		return judge.Finding{Status: judge.Held, Observed: "all", Samples: 1}, nil
 	}
-	return judge.Finding{Status: judge.Broken, Observed: fmt.Sprintf("%d rejected", len(lines)), Why: abbreviateList(lines), Samples: len(lines)}, nil
+	return judge.Finding{Status: judge.Broken, Observed: fmt.Sprintf("%d rejected", len(lines)),
+		Why: abbreviateList(lines), Samples: len(lines)}, nil
 }
 
 // effectCheck checks that an upgrade has the predicted effect on each of the given Rollouts.
@@ -180,7 +184,8 @@ func (c effectCheck) Predicted() string {
 }
 
 func (effectCheck) Series() []string {
-	return append([]string{seriesSet, seriesSetSpec, seriesSetSize, seriesDeadline, seriesPod, seriesRuns, seriesSelector, seriesRoutes, seriesSubsets}, invariantSeries...)
+	return append([]string{seriesSet, seriesSetSpec, seriesSetSize, seriesDeadline, seriesPod, seriesRuns,
+		seriesSelector, seriesRoutes, seriesSubsets}, invariantSeries...)
 }
 
 // Results for a Rollout in addition to the rollouts.Effect values.
@@ -210,7 +215,8 @@ func summarizePredictions(of []rolloutPrediction, upgradeIndex int) string {
 func formatCounts(n map[string]int) string {
 	var out []string
 	for _, what := range []string{
-		string(rollouts.Untouched), string(rollouts.Rewritten), string(rollouts.Restarted), string(rollouts.Redeployed), string(rollouts.Reverted),
+		string(rollouts.Untouched), string(rollouts.Rewritten), string(rollouts.Restarted), string(rollouts.Redeployed),
+		string(rollouts.Reverted),
 		string(rollouts.Degraded), string(rollouts.Recovered), unexpectedEffect, untested,
 	} {
 		if n[what] > 0 {
@@ -287,7 +293,8 @@ func (c summaryCheck) Eval(set *series.Set) (judge.Finding, error) {
 	for _, m := range c.predictions {
 		found, observed := every.judge(set, r, m, in, t)
 		n[found]++
-		row := []string{m.Key(), strings.Join(m.Features, ", "), m.predicted(c.upgradeIndex), observed, cmp.Or(m.UntestableReason, m.effects[c.upgradeIndex].Why), m.advice(c.upgradeIndex)}
+		row := []string{m.Key(), strings.Join(m.Features, ", "), m.predicted(c.upgradeIndex), observed,
+			cmp.Or(m.UntestableReason, m.effects[c.upgradeIndex].Why), m.advice(c.upgradeIndex)}
 		switch found {
 		case string(rollouts.Untouched):
 		case untested:

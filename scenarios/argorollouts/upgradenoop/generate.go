@@ -113,26 +113,32 @@ func addManyFields(spec object) {
 		"serviceAccountName": "shop", "priorityClassName": "shop-critical", "terminationGracePeriodSeconds": int64(45),
 		"securityContext": object{"runAsNonRoot": true, "fsGroup": int64(2000), "seccompProfile": object{"type": "RuntimeDefault"}},
 		"affinity": object{"nodeAffinity": object{"preferredDuringSchedulingIgnoredDuringExecution": items{object{
-			"weight": int64(10), "preference": object{"matchExpressions": items{object{"key": "node.example.com/pool", "operator": "In", "values": items{"general"}}}},
+			"weight": int64(10), "preference": object{"matchExpressions": items{object{"key": "node.example.com/pool",
+				"operator": "In", "values": items{"general"}}}},
 		}}}},
-		"tolerations":               items{object{"key": "dedicated", "operator": "Equal", "value": "shop", "effect": "NoSchedule"}},
-		"topologySpreadConstraints": items{object{"maxSkew": int64(1), "topologyKey": "topology.kubernetes.io/zone", "whenUnsatisfiable": "ScheduleAnyway", "labelSelector": object{"matchLabels": object{"tier": "web"}}}},
-		"initContainers":            items{object{"name": "migrate", "image": "registry.example.com/shop/migrate:1.0.0", "args": items{"up"}}},
+		"tolerations": items{object{"key": "dedicated", "operator": "Equal", "value": "shop", "effect": "NoSchedule"}},
+		"topologySpreadConstraints": items{object{"maxSkew": int64(1), "topologyKey": "topology.kubernetes.io/zone",
+			"whenUnsatisfiable": "ScheduleAnyway", "labelSelector": object{"matchLabels": object{"tier": "web"}}}},
+		"initContainers": items{object{"name": "migrate", "image": "registry.example.com/shop/migrate:1.0.0", "args": items{"up"}}},
 		"containers": items{object{
 			"name": "app", "image": "registry.example.com/shop/app:1.0.0",
-			"ports":          items{object{"name": "http", "containerPort": int64(8080)}, object{"name": "metrics", "containerPort": int64(9090), "protocol": "TCP"}},
-			"env":            items{object{"name": "POD_IP", "valueFrom": object{"fieldRef": object{"fieldPath": "status.podIP"}}}, object{"name": "MODE", "value": "production"}},
+			"ports": items{object{"name": "http", "containerPort": int64(8080)},
+				object{"name": "metrics", "containerPort": int64(9090), "protocol": "TCP"}},
+			"env": items{object{"name": "POD_IP", "valueFrom": object{"fieldRef": object{"fieldPath": "status.podIP"}}},
+				object{"name": "MODE", "value": "production"}},
 			"envFrom":        items{object{"configMapRef": object{"name": "shop", "optional": true}}},
 			"resources":      object{"requests": object{"cpu": "0.1", "memory": "128Mi"}, "limits": object{"memory": "0.25Gi"}},
 			"readinessProbe": object{"httpGet": object{"path": "/ready", "port": "http"}},
 			"livenessProbe":  object{"tcpSocket": object{"port": int64(8080)}, "initialDelaySeconds": int64(10)},
 			"lifecycle":      object{"preStop": object{"exec": object{"command": items{"sleep", "5"}}}},
-			"volumeMounts":   items{object{"name": "cache", "mountPath": "/cache"}, object{"name": "config", "mountPath": "/etc/shop", "readOnly": true}},
+			"volumeMounts": items{object{"name": "cache", "mountPath": "/cache"},
+				object{"name": "config", "mountPath": "/etc/shop", "readOnly": true}},
 		}},
 		"volumes": items{
 			object{"name": "cache", "emptyDir": object{"sizeLimit": "1Gi"}},
 			object{"name": "config", "configMap": object{"name": "shop", "optional": true}},
-			object{"name": "token", "projected": object{"sources": items{object{"serviceAccountToken": object{"path": "token", "audience": "shop"}}}}},
+			object{"name": "token",
+				"projected": object{"sources": items{object{"serviceAccountToken": object{"path": "token", "audience": "shop"}}}}},
 		},
 	}
 }
@@ -155,10 +161,12 @@ func (g *generator) canaries() {
 
 // istio adds a canary with Istio routing and a managed route.
 func (g *generator) istio(name, setup string) {
-	header := object{"setHeaderRoute": object{"name": "tester", "match": items{object{"headerName": "x-tester", "headerValue": object{"exact": "yes"}}}}}
+	header := object{"setHeaderRoute": object{"name": "tester",
+		"match": items{object{"headerName": "x-tester", "headerValue": object{"exact": "yes"}}}}}
 	strategy := with(canary(append(items{weight(25), header}, steps()...)), object{
 		"canaryService": name + "-canary", "stableService": name + "-stable", "scaleDownDelaySeconds": int64(1),
-		"trafficRouting": object{"managedRoutes": items{object{"name": "tester"}}, "istio": object{"virtualService": object{"name": name, "routes": items{"primary"}}}},
+		"trafficRouting": object{"managedRoutes": items{object{"name": "tester"}},
+			"istio": object{"virtualService": object{"name": name, "routes": items{"primary"}}}},
 	})
 	namespace := g.rollout(name, setup, strategy)
 	g.service(namespace, name+"-canary", name)
@@ -167,7 +175,8 @@ func (g *generator) istio(name, setup string) {
 		return object{"destination": object{"host": host}, "weight": int64(weight)}
 	}
 	g.add("networking.istio.io/v1alpha3", "VirtualService", namespace, name, object{"spec": object{
-		"hosts": items{name + ".example.com"}, "http": items{object{"name": "primary", "route": items{route(name+"-stable", 100), route(name+"-canary", 0)}}},
+		"hosts": items{name + ".example.com"},
+		"http":  items{object{"name": "primary", "route": items{route(name+"-stable", 100), route(name+"-canary", 0)}}},
 	}}, "")
 }
 
@@ -178,7 +187,8 @@ func (g *generator) blueGreens() {
 }
 
 func (g *generator) blueGreen(name, setup string, fields, template object) {
-	strategy := with(object{"blueGreen": object{"activeService": name + "-active", "previewService": name + "-preview", "scaleDownDelaySeconds": int64(1)}}, fields)
+	strategy := with(object{"blueGreen": object{"activeService": name + "-active", "previewService": name + "-preview",
+		"scaleDownDelaySeconds": int64(1)}}, fields)
 	namespace := g.rollout(name, setup, strategy, func(spec object) { spec["template"].(object)["spec"] = template })
 	g.service(namespace, name+"-active", name)
 	g.service(namespace, name+"-preview", name)
@@ -203,7 +213,8 @@ func (g *generator) antiAffinities() {
 	g.rollout("preferred-first", setupFirst, rule("preferred", nil))
 	g.rollout("preferred-beside-own", setupPromoted, rule("preferred", nil), func(spec object) {
 		spec["template"].(object)["spec"].(object)["affinity"] = object{"podAntiAffinity": object{"preferredDuringSchedulingIgnoredDuringExecution": items{object{
-			"weight": int64(1), "podAffinityTerm": object{"topologyKey": "kubernetes.io/hostname", "labelSelector": object{"matchLabels": object{"app": "preferred-beside-own"}}},
+			"weight": int64(1), "podAffinityTerm": object{"topologyKey": "kubernetes.io/hostname",
+				"labelSelector": object{"matchLabels": object{"app": "preferred-beside-own"}}},
 		}}}}
 	})
 }
@@ -214,13 +225,15 @@ func (g *generator) analyses() {
 		return canary(steps(object{"analysis": object{"templates": items{object{"templateName": "never"}}}}))
 	}
 	for _, m := range []struct{ name, outcome string }{
-		{"analysis", setupPromoted + "," + setupReapplied}, {"analysis-paused", setupPaused}, {"analysis-reapplied", setupPaused + "," + setupReapplied},
+		{"analysis", setupPromoted + "," + setupReapplied}, {"analysis-paused", setupPaused},
+		{"analysis-reapplied", setupPaused + "," + setupReapplied},
 	} {
 		g.rollout(m.name, m.outcome, inline())
 	}
 	for _, namespace := range []string{defaultNamespace, otherNamespace} {
 		g.add("argoproj.io/v1alpha1", "AnalysisTemplate", namespace, "never", object{"spec": object{"metrics": items{object{
-			"name": "never", "provider": object{"web": object{"url": "http://127.0.0.1:1/", "jsonPath": "{$.ok}"}}, "successCondition": "result",
+			"name": "never", "provider": object{"web": object{"url": "http://127.0.0.1:1/", "jsonPath": "{$.ok}"}},
+			"successCondition": "result",
 		}}}}, "")
 	}
 }

@@ -109,10 +109,11 @@ func newInventoryEntry(ro manifest.Object) InventoryEntry {
 var routingSeries = map[string]string{"Service": seriesSelector, "VirtualService": seriesRoutes, "DestinationRule": seriesSubsets}
 
 func usesFullDNSName(istio map[string]any) bool {
-	return slices.ContainsFunc(append(manifest.MapsIn(istio, "virtualServices"), manifest.MapAt(istio, "virtualService")), func(vs map[string]any) bool {
-		parts := strings.Split(manifest.StringAt(vs, "name"), ".")
-		return len(parts) > 2 && parts[2] == "svc"
-	})
+	return slices.ContainsFunc(append(manifest.MapsIn(istio, "virtualServices"), manifest.MapAt(istio, "virtualService")),
+		func(vs map[string]any) bool {
+			parts := strings.Split(manifest.StringAt(vs, "name"), ".")
+			return len(parts) > 2 && parts[2] == "svc"
+		})
 }
 
 func antiAffinity(strategy map[string]any) rollouts.AntiAffinity {

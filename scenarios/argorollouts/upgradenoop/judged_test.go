@@ -34,7 +34,8 @@ func (tp *syntheticRecording) put(f recording.Record) {
 
 func (tp *syntheticRecording) object(change recording.Change, resource, name, body string) {
 	tp.rv++
-	tp.put(recording.Record{Object: &recording.Object{Change: change, Resource: resource, Namespace: "n", Name: name, RV: tp.rv, Body: json.RawMessage(body)}})
+	tp.put(recording.Record{Object: &recording.Object{Change: change, Resource: resource, Namespace: "n",
+		Name: name, RV: tp.rv, Body: json.RawMessage(body)}})
 }
 
 func (tp *syntheticRecording) rollout(name, hash string, revision, index int) {
@@ -46,17 +47,20 @@ func (tp *syntheticRecording) rollout(name, hash string, revision, index int) {
 // updating records a Rollout that is paused in the middle of an update.
 func (tp *syntheticRecording) updating(name string) {
 	tp.object(recording.Modified, rolloutResource, name, fmt.Sprintf(
-		`{"metadata":{"name":%q,"namespace":"n","generation":1,"annotations":{%q:"2"}},"status":{"phase":"Paused","currentPodHash":"b","stableRS":"a","currentStepIndex":2}}`, name, runner.RevisionAnnotation))
+		`{"metadata":{"name":%q,"namespace":"n","generation":1,"annotations":{%q:"2"}},"status":{"phase":"Paused","currentPodHash":"b","stableRS":"a","currentStepIndex":2}}`,
+		name, runner.RevisionAnnotation))
 }
 
 func (tp *syntheticRecording) set(rollout, hash string) {
 	tp.object(recording.Added, setResource, rollout+"-"+hash, fmt.Sprintf(
-		`{"metadata":{"name":"%s-%s","namespace":"n","generation":1,"ownerReferences":[{"kind":"Rollout","name":%q,"controller":true}]},"spec":{"replicas":1}}`, rollout, hash, rollout))
+		`{"metadata":{"name":"%s-%s","namespace":"n","generation":1,"ownerReferences":[{"kind":"Rollout","name":%q,"controller":true}]},"spec":{"replicas":1}}`,
+		rollout, hash, rollout))
 }
 
 func (tp *syntheticRecording) pod(change recording.Change, rollout, hash string) {
 	tp.object(change, podResource, rollout+"-"+hash+"-x", fmt.Sprintf(
-		`{"metadata":{"name":"p","namespace":"n","ownerReferences":[{"kind":"ReplicaSet","name":"%s-%s","controller":true}]}}`, rollout, hash))
+		`{"metadata":{"name":"p","namespace":"n","ownerReferences":[{"kind":"ReplicaSet","name":"%s-%s","controller":true}]}}`,
+		rollout, hash))
 }
 
 func (tp *syntheticRecording) step(name string, failure string, during ...func(*syntheticRecording)) {
@@ -117,7 +121,8 @@ func verdict(t *testing.T, e events) judge.Verdict {
 	tp.step(stepScale, "", func(tp *syntheticRecording) {
 		for _, name := range []string{"calm-a", "other-a", "redone-b"} {
 			rollout, hash, _ := strings.Cut(name, "-")
-			tp.object(recording.Added, podResource, name+"-y", fmt.Sprintf(`{"metadata":{"ownerReferences":[{"kind":"ReplicaSet","name":"%s-%s","controller":true}]}}`, rollout, hash))
+			tp.object(recording.Added, podResource, name+"-y",
+				fmt.Sprintf(`{"metadata":{"ownerReferences":[{"kind":"ReplicaSet","name":"%s-%s","controller":true}]}}`, rollout, hash))
 		}
 		e.scale(tp)
 	})
@@ -126,7 +131,8 @@ func verdict(t *testing.T, e events) judge.Verdict {
 	params.Inventory = &Inventory{Members: []InventoryEntry{
 		{Namespace: "n", Name: "calm", Location: "a.yaml:1", Strategy: e.strategy, UpgradeTraits: rollouts.UpgradeTraits{Updated: true}},
 		{Namespace: "n", Name: "other", Location: "a.yaml:5", UpgradeTraits: rollouts.UpgradeTraits{Updated: true}},
-		{Namespace: "n", Name: "redone", Location: "a.yaml:9", UpgradeTraits: rollouts.UpgradeTraits{Updated: true, AntiAffinity: rollouts.AntiAffinityPreferred}},
+		{Namespace: "n", Name: "redone", Location: "a.yaml:9",
+			UpgradeTraits: rollouts.UpgradeTraits{Updated: true, AntiAffinity: rollouts.AntiAffinityPreferred}},
 	}}
 	p, err := Scenario{}.Predict(scenario.Input{Params: params, Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
 	if err != nil {
@@ -176,10 +182,13 @@ func TestUnpredictedChangeBreaksClaim(t *testing.T) {
 		events events
 		broken []string
 	}{
-		"a pod ends":                  {events{watch: func(tp *syntheticRecording) { tp.pod(recording.Deleted, "calm", "a") }}, []string{"n/calm", fleet}},
-		"a ReplicaSet":                {events{watch: func(tp *syntheticRecording) { tp.set("calm", "b") }}, []string{"n/calm", fleet}},
-		"a revision":                  {events{watch: func(tp *syntheticRecording) { tp.rollout("calm", "a", 3, 2) }}, []string{"n/calm", fleet}},
-		"a step":                      {events{watch: func(tp *syntheticRecording) { tp.rollout("calm", "a", 2, 0); tp.rollout("calm", "a", 2, 2) }}, []string{"n/calm", fleet}},
+		"a pod ends":   {events{watch: func(tp *syntheticRecording) { tp.pod(recording.Deleted, "calm", "a") }}, []string{"n/calm", fleet}},
+		"a ReplicaSet": {events{watch: func(tp *syntheticRecording) { tp.set("calm", "b") }}, []string{"n/calm", fleet}},
+		"a revision":   {events{watch: func(tp *syntheticRecording) { tp.rollout("calm", "a", 3, 2) }}, []string{"n/calm", fleet}},
+		"a step": {events{watch: func(tp *syntheticRecording) {
+			tp.rollout("calm", "a", 2, 0)
+			tp.rollout("calm", "a", 2, 2)
+		}}, []string{"n/calm", fleet}},
 		"what was predicted does not": {events{redo: func(tp *syntheticRecording) { tp.set("redone", "b") }}, []string{"n/redone", fleet}},
 		"the version does not start":  {events{start: "not reached: it ended by itself"}, []string{"starts v1.9.2"}},
 		"it writes over and over": {events{watch: func(tp *syntheticRecording) {
@@ -208,27 +217,31 @@ func TestUnpredictedChangeBreaksClaim(t *testing.T) {
 // scalingDownSet records the first Rollout's old ReplicaSet within its scale-down delay.
 func (tp *syntheticRecording) scalingDownSet(size int) {
 	tp.object(recording.Modified, setResource, "calm-o", fmt.Sprintf(
-		`{"metadata":{"name":"calm-o","namespace":"n","generation":1,"annotations":{%q:"2030-01-01T00:00:00Z"},"ownerReferences":[{"kind":"Rollout","name":"calm","controller":true}]},"spec":{"replicas":%d}}`, deadlineAnnotation, size))
+		`{"metadata":{"name":"calm-o","namespace":"n","generation":1,"annotations":{%q:"2030-01-01T00:00:00Z"},"ownerReferences":[{"kind":"Rollout","name":"calm","controller":true}]},"spec":{"replicas":%d}}`,
+		deadlineAnnotation, size))
 }
 
 func TestScaleUpCheckCountsPodsByStrategy(t *testing.T) {
 	t.Parallel()
 	delayed := func(tp *syntheticRecording) { tp.scalingDownSet(1) }
 	another := func(tp *syntheticRecording) {
-		tp.object(recording.Added, podResource, "calm-a-z", `{"metadata":{"ownerReferences":[{"kind":"ReplicaSet","name":"calm-a","controller":true}]}}`)
+		tp.object(recording.Added, podResource, "calm-a-z",
+			`{"metadata":{"ownerReferences":[{"kind":"ReplicaSet","name":"calm-a","controller":true}]}}`)
 	}
 	grows := func(tp *syntheticRecording) { tp.scalingDownSet(2); tp.pod(recording.Added, "calm", "o") }
 	for name, c := range map[string]struct {
 		events events
 		want   judge.Status
 	}{
-		"blueGreen, the old one too":         {events{strategy: "blueGreen", update: delayed, scale: grows}, judge.Held},
-		"blueGreen, the active one alone":    {events{strategy: "blueGreen", update: delayed}, judge.Broken},
-		"blueGreen, the old one ends":        {events{strategy: "blueGreen", update: delayed, scale: func(tp *syntheticRecording) { grows(tp); tp.scalingDownSet(0) }}, judge.Held},
-		"canary, the stable one alone":       {events{strategy: "canary", update: delayed}, judge.Held},
-		"canary, the old one too":            {events{strategy: "canary", update: delayed, scale: grows}, judge.Broken},
-		"two pods for one replica":           {events{scale: another}, judge.Broken},
-		"in the middle of an update, any of": {events{strategy: "blueGreen", update: func(tp *syntheticRecording) { tp.updating("calm") }, scale: another}, judge.Held},
+		"blueGreen, the old one too":      {events{strategy: "blueGreen", update: delayed, scale: grows}, judge.Held},
+		"blueGreen, the active one alone": {events{strategy: "blueGreen", update: delayed}, judge.Broken},
+		"blueGreen, the old one ends": {events{strategy: "blueGreen", update: delayed,
+			scale: func(tp *syntheticRecording) { grows(tp); tp.scalingDownSet(0) }}, judge.Held},
+		"canary, the stable one alone": {events{strategy: "canary", update: delayed}, judge.Held},
+		"canary, the old one too":      {events{strategy: "canary", update: delayed, scale: grows}, judge.Broken},
+		"two pods for one replica":     {events{scale: another}, judge.Broken},
+		"in the middle of an update, any of": {events{strategy: "blueGreen", update: func(tp *syntheticRecording) { tp.updating("calm") },
+			scale: another}, judge.Held},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -245,7 +258,8 @@ func TestTheClaimNamesTheRolloutAndItsManifest(t *testing.T) {
 	t.Parallel()
 	v := verdict(t, events{watch: func(tp *syntheticRecording) { tp.pod(recording.Deleted, "calm", "a") }})
 	for _, c := range v.Claims {
-		if c.ID == "fleet under v1.9.2" && (c.Detail == nil || len(c.Detail.Rows) != 2 || !strings.Contains(c.Why, "n/calm (a.yaml:1) was predicted to be untouched: 1 pod ended")) {
+		if c.ID == "fleet under v1.9.2" && (c.Detail == nil || len(c.Detail.Rows) != 2 ||
+			!strings.Contains(c.Why, "n/calm (a.yaml:1) was predicted to be untouched: 1 pod ended")) {
 			t.Errorf("%+v", c)
 		}
 	}
@@ -254,7 +268,8 @@ func TestTheClaimNamesTheRolloutAndItsManifest(t *testing.T) {
 func TestWatchGapMakesClaimInconclusive(t *testing.T) {
 	t.Parallel()
 	gap := func(tp *syntheticRecording) {
-		tp.put(recording.Record{Gap: &recording.Gap{Resource: podResource, FromNS: int64(tp.now - time.Millisecond), ToNS: int64(tp.now), Reason: "cut"}})
+		tp.put(recording.Record{Gap: &recording.Gap{Resource: podResource, FromNS: int64(tp.now - time.Millisecond),
+			ToNS: int64(tp.now), Reason: "cut"}})
 	}
 	v := verdict(t, events{watch: gap})
 	if got := notHeld(v); v.Outcome != judge.Undecided || got["n/calm"] != judge.Inconclusive {
@@ -265,7 +280,8 @@ func TestWatchGapMakesClaimInconclusive(t *testing.T) {
 func TestUnsettledRolloutIsInconclusive(t *testing.T) {
 	t.Parallel()
 	v := verdict(t, events{update: func(tp *syntheticRecording) {
-		tp.object(recording.Modified, rolloutResource, "calm", `{"metadata":{"name":"calm","namespace":"n","generation":1},"status":{"phase":"Degraded"}}`)
+		tp.object(recording.Modified, rolloutResource, "calm",
+			`{"metadata":{"name":"calm","namespace":"n","generation":1},"status":{"phase":"Degraded"}}`)
 	}})
 	if got := notHeld(v); got["calm"] != judge.Inconclusive {
 		t.Errorf("%s, %v", v.Outcome, got)

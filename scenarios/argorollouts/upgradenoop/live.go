@@ -47,7 +47,8 @@ func (p *Params) StepRecords(replaced, ready, end int64) []recording.Record {
 	l := p.upgradeSequence()[0]
 	var out []recording.Record
 	step := func(name string, from, to int64) {
-		out = append(out, recording.Record{T: from, Step: &recording.StepEvent{Name: l.step(name), Phase: "begin"}}, recording.Record{T: to, Step: &recording.StepEvent{Name: l.step(name), Phase: "end"}})
+		out = append(out, recording.Record{T: from, Step: &recording.StepEvent{Name: l.step(name), Phase: "begin"}},
+			recording.Record{T: to, Step: &recording.StepEvent{Name: l.step(name), Phase: "end"}})
 	}
 	step(stepStop, replaced, replaced)
 	step(stepStart, replaced, ready)
@@ -77,7 +78,8 @@ func (k *predictor) restrictToLive(out judge.Prediction) judge.Prediction {
 		not = append(not, "guard "+g.ID)
 		return true
 	})
-	out.Notes = append(out.Notes, "not asked: "+strings.Join(not, ", ")+" (nobody tries manifests, and nothing is changed but the controller)",
+	out.Notes = append(out.Notes, "not asked: "+strings.Join(not, ", ")+
+		" (nobody tries manifests, and nothing is changed but the controller)",
 		"not known: whether somebody edited a ReplicaSet, or an older one has the same template; such a Rollout is redeployed or reverted")
 	return out
 }

@@ -37,26 +37,31 @@ func TestRealisticManifestsAreLoaded(t *testing.T) {
 		features string
 		scaled   bool
 	}{
-		"shop/checkout":          {rollouts.UpgradeTraits{Updated: true, Pauses: true, OwnPodAntiAffinity: true}, "own podAntiAffinity, nginx", true},
-		"shop/payments":          {rollouts.UpgradeTraits{Updated: true, Pauses: true, AntiAffinity: rollouts.AntiAffinityPreferred}, "preferred anti-affinity", false},
-		"catalog/catalog-api":    {rollouts.UpgradeTraits{Updated: true, Pauses: true, AntiAffinity: rollouts.AntiAffinityRequired}, "required anti-affinity", true},
+		"shop/checkout": {rollouts.UpgradeTraits{Updated: true, Pauses: true, OwnPodAntiAffinity: true},
+			"own podAntiAffinity, nginx", true},
+		"shop/payments": {rollouts.UpgradeTraits{Updated: true, Pauses: true, AntiAffinity: rollouts.AntiAffinityPreferred},
+			"preferred anti-affinity", false},
+		"catalog/catalog-api": {rollouts.UpgradeTraits{Updated: true, Pauses: true, AntiAffinity: rollouts.AntiAffinityRequired},
+			"required anti-affinity", true},
 		"catalog/catalog-worker": {rollouts.UpgradeTraits{Updated: true}, "workloadRef", false},
 		"web/storefront":         {rollouts.UpgradeTraits{Updated: true, Pauses: true}, "istio, managed routes", false},
 		"web/assets":             {rollouts.UpgradeTraits{Updated: true}, "istio, metadata, dynamicStableScale", false},
 		"search/search":          {rollouts.UpgradeTraits{Updated: true, Pauses: true, BareAnalysis: true}, "inline analysis", false},
-		"search/suggest":         {rollouts.UpgradeTraits{Updated: true, AntiAffinity: rollouts.AntiAffinityPreferred}, "preferred anti-affinity", false},
-		"media/media":            {rollouts.UpgradeTraits{Updated: true}, "metadata, analysis", false},
-		"media/thumbnails":       {rollouts.UpgradeTraits{}, "spec.paused", false},
-		"media/archive":          {rollouts.UpgradeTraits{Updated: true}, "", false},
-		"finance/ledger":         {rollouts.UpgradeTraits{Updated: true, Pauses: true}, "inline analysis", false},
-		"finance/reports":        {rollouts.UpgradeTraits{Updated: true}, "", false},
+		"search/suggest": {rollouts.UpgradeTraits{Updated: true, AntiAffinity: rollouts.AntiAffinityPreferred},
+			"preferred anti-affinity", false},
+		"media/media":      {rollouts.UpgradeTraits{Updated: true}, "metadata, analysis", false},
+		"media/thumbnails": {rollouts.UpgradeTraits{}, "spec.paused", false},
+		"media/archive":    {rollouts.UpgradeTraits{Updated: true}, "", false},
+		"finance/ledger":   {rollouts.UpgradeTraits{Updated: true, Pauses: true}, "inline analysis", false},
+		"finance/reports":  {rollouts.UpgradeTraits{Updated: true}, "", false},
 	} {
 		m, there := got[key]
 		if !there {
 			t.Errorf("%s is missing", key)
 			continue
 		}
-		if features := strings.Join(m.Features, ", "); m.UpgradeTraits != want.member || features != want.features || m.Autoscaled != want.scaled || m.UntestableReason != "" {
+		if features := strings.Join(m.Features, ", "); m.UpgradeTraits != want.member || features != want.features ||
+			m.Autoscaled != want.scaled || m.UntestableReason != "" {
 			t.Errorf("%s: %+v", key, m)
 		}
 		delete(got, key)
@@ -76,14 +81,16 @@ func TestPausedParameterPausesRolloutsThatCanPause(t *testing.T) {
 		}
 	}
 	slices.Sort(paused)
-	if want := []string{"catalog/catalog-api", "finance/ledger", "search/search", "shop/checkout", "shop/payments", "web/storefront"}; !slices.Equal(paused, want) {
+	if want := []string{"catalog/catalog-api", "finance/ledger", "search/search", "shop/checkout", "shop/payments",
+		"web/storefront"}; !slices.Equal(paused, want) {
 		t.Errorf("paused %q, want %q", paused, want)
 	}
 }
 
 // manifestText returns a Rollout with the given canary fields and extra spec fields.
 func manifestText(name, canary, more string) string {
-	return "{apiVersion: argoproj.io/v1alpha1, kind: Rollout, metadata: {name: " + name + "}, spec: {" + more + " selector: {matchLabels: {a: b}}, strategy: {canary: {" +
+	return "{apiVersion: argoproj.io/v1alpha1, kind: Rollout, metadata: {name: " + name + "}, spec: {" + more +
+		" selector: {matchLabels: {a: b}}, strategy: {canary: {" +
 		canary + "}}, template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: i}]}}}}"
 }
 
@@ -94,7 +101,8 @@ func predictDocs(t *testing.T, docs ...string) judge.Prediction {
 	if err := os.WriteFile(file, []byte(strings.Join(docs, "\n---\n")), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out, err := Scenario{}.Predict(scenario.Input{Params: plannedParams(t, func(p *Params) { p.ManifestPath = file }), Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
+	out, err := Scenario{}.Predict(scenario.Input{Params: plannedParams(t, func(p *Params) { p.ManifestPath = file }),
+		Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +126,8 @@ func TestPredictionListsAffectedRolloutsFirst(t *testing.T) {
 			[]string{
 				"Touched by v1.9.2: 1 of 4 Rollouts (1 untouched, 1 redeployed, 2 not tested)", "drill/redone: preferred anti-affinity",
 				"What to do", "redeployed: before, release it with the rule in the template's own podAntiAffinity",
-				"Not tested: 2 of 4 Rollouts", "drill/lost: it refers to Service drill/gone", "drill/invalid: it is not valid: spec.replicas is a string",
+				"Not tested: 2 of 4 Rollouts", "drill/lost: it refers to Service drill/gone",
+				"drill/invalid: it is not valid: spec.replicas is a string",
 				"Not part of the run", "f.yaml:9: is no object",
 			},
 			[]string{"drill/redone redeployed", "drill/lost not tested", "drill/invalid not tested", "drill/calm untouched"},
@@ -130,7 +139,8 @@ func TestPredictionListsAffectedRolloutsFirst(t *testing.T) {
 		},
 		"nothing touched": {
 			[]string{unchanged, pod("a"), pod("b"), pod("c")}, "touched by v1.9.2: 0 of 1 Rollouts",
-			[]string{"Touched by v1.9.2: 0 of 1 Rollouts (1 untouched)", "Not part of the run", "f.yaml:3: Pod a of v1: a kind that is not loaded (and 2 more Pod)"},
+			[]string{"Touched by v1.9.2: 0 of 1 Rollouts (1 untouched)", "Not part of the run",
+				"f.yaml:3: Pod a of v1: a kind that is not loaded (and 2 more Pod)"},
 			[]string{"drill/calm untouched"},
 		},
 	} {
@@ -164,7 +174,8 @@ func TestPredictionListsAffectedRolloutsFirst(t *testing.T) {
 
 func TestLoadedClaimCountsUnreadableDocuments(t *testing.T) {
 	t.Parallel()
-	for want, docs := range map[string][]string{"everything": {manifestText("a", "", "")}, "all but 1": {manifestText("a", "", ""), "a: b: c"}} {
+	for want, docs := range map[string][]string{"everything": {manifestText("a", "", "")},
+		"all but 1": {manifestText("a", "", ""), "a: b: c"}} {
 		if got := predictDocs(t, docs...).Claims[0]; got.ID != "loaded" || got.Check.Predicted() != want {
 			t.Errorf("%s: %s, want %s", got.ID, got.Check.Predicted(), want)
 		}

@@ -238,7 +238,8 @@ func (s observation) matches(e rollouts.Effect) bool {
 		return s.newSets == 0 && again
 	case rollouts.Degraded, rollouts.Recovered:
 		phases := s.changes[seriesPhase]
-		return len(phases) > 0 && (phases[len(phases)-1].Value.Text == rollouts.PhaseDegraded) == (e == rollouts.Degraded) && s.newSets+s.podsCreated+s.podsDeleted == 0
+		return len(phases) > 0 && (phases[len(phases)-1].Value.Text == rollouts.PhaseDegraded) == (e == rollouts.Degraded) &&
+			s.newSets+s.podsCreated+s.podsDeleted == 0
 	}
 	return false
 }

@@ -47,7 +47,8 @@ func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 		Model: "rollouts " + string(k.from) + " and " + string(k.to), Claims: k.claims(), Guards: k.guards(in.Guards),
 		Definitions: definitions(), Computed: k.computed, Tables: k.tables(), TablesFirst: true, Notes: k.notes(),
 		Chart: judge.Chart{Window: k.window(k.upgrades[0]), Panels: []judge.Panel{{
-			Title: "Rollouts disturbed by the change of the version", Unit: "Rollouts", Lines: []judge.Line{{Series: seriesDisturbed, Label: "disturbed"}},
+			Title: "Rollouts disturbed by the change of the version", Unit: "Rollouts",
+			Lines: []judge.Line{{Series: seriesDisturbed, Label: "disturbed"}},
 		}}},
 	}
 	if p.Live {
@@ -113,7 +114,8 @@ func (k *predictor) notes() []string {
 		for _, c := range k.affected(i) {
 			names = append(names, fmt.Sprintf("%s (%s)", c.Key(), c.effects[i].Effect))
 		}
-		out = append(out, strings.TrimSuffix(fmt.Sprintf("%s: %d of %d Rollouts, %s", l.step("touched by"), len(names), len(k.predictions), abbreviateList(names)), ", "))
+		out = append(out, strings.TrimSuffix(fmt.Sprintf("%s: %d of %d Rollouts, %s", l.step("touched by"),
+			len(names), len(k.predictions), abbreviateList(names)), ", "))
 	}
 	if n := len(k.untested()); n > 0 {
 		out = append(out, fmt.Sprintf("not tested: %d of %d Rollouts", n, len(k.predictions)))
@@ -125,7 +127,8 @@ func (k *predictor) notes() []string {
 		}
 	}
 	if len(promoted) > 0 {
-		out = append(out, "promoted in spite of paused=true, as nothing stops their updates without end, or an analysis or a long pause comes before: "+abbreviateList(promoted))
+		out = append(out, "promoted in spite of paused=true, as nothing stops their updates without end, or an analysis or a long pause comes before: "+
+			abbreviateList(promoted))
 	}
 	if n := len(k.Inventory.Unknown); n > 0 {
 		out = append(out, fmt.Sprintf("%d documents are of kinds that are not loaded, the first is %s", n, k.Inventory.Unknown[0]))
@@ -162,21 +165,26 @@ func (k *predictor) affected(upgradeIndex int) []rolloutPrediction {
 
 func (k *predictor) claims() []judge.Claim {
 	out := []judge.Claim{
-		claim("loaded", "every document of the fleet was read, and taken by the API server", loadedCheck{k}, "formula: the list of problems is empty"),
-		claim("calm", "the fleet lies still under the first version", idleCheck{k}, "formula: every Rollout is Healthy, or Paused where it is to be, before the version is changed"),
+		claim("loaded", "every document of the fleet was read, and taken by the API server", loadedCheck{k},
+			"formula: the list of problems is empty"),
+		claim("calm", "the fleet lies still under the first version", idleCheck{k},
+			"formula: every Rollout is Healthy, or Paused where it is to be, before the version is changed"),
 	}
 	for i, l := range k.upgrades {
 		tag := " (" + scenario.ModelVersion(l.to) + ")"
 		program := "cmd/rollouts-controller/main.go" + tag
 		out = append(out,
-			claim(l.step("accepted by"), "the version's CRDs accept every manifest", crdAcceptanceCheck{k, l}, "manifests/crds/rollout-crd.yaml"+tag),
+			claim(l.step("accepted by"), "the version's CRDs accept every manifest", crdAcceptanceCheck{k, l},
+				"manifests/crds/rollout-crd.yaml"+tag),
 			claim(l.step("starts"), "the version starts", judge.StepSucceeded{Step: l.step(stepStart)}, program),
 			claim(l.step("lives"), "the version runs until it has been watched", judge.StepSucceeded{Step: l.step(stepWatch)}, program),
-			claim(l.step("fleet under"), "no Rollout is touched but those that the model names", summaryCheck{k, i}, k.basis(k.predictions, i)...),
+			claim(l.step("fleet under"), "no Rollout is touched but those that the model names", summaryCheck{k, i},
+				k.basis(k.predictions, i)...),
 		)
 		out = append(out, k.memberClaims(i, l)...)
 		if slices.ContainsFunc(k.predictions, func(c rolloutPrediction) bool { return c.effects[i].Effect == rollouts.Untouched }) {
-			out = append(out, claim(l.step("status writes under"), fmt.Sprintf("a Rollout that is not touched is written %d times at most", maxIdleWrites), writeCountCheck{k, i},
+			out = append(out, claim(l.step("status writes under"),
+				fmt.Sprintf("a Rollout that is not touched is written %d times at most", maxIdleWrites), writeCountCheck{k, i},
 				"formula: one write for each pass that finds a difference"))
 		}
 	}
@@ -195,7 +203,8 @@ func (k *predictor) memberClaims(i int, l upgrade) []judge.Claim {
 	}
 	var names []string
 	of := map[string][]rolloutPrediction{}
-	for _, c := range slices.SortedStableFunc(slices.Values(k.predictions), func(a, b rolloutPrediction) int { return a.rank(i) - b.rank(i) }) {
+	for _, c := range slices.SortedStableFunc(slices.Values(k.predictions),
+		func(a, b rolloutPrediction) int { return a.rank(i) - b.rank(i) }) {
 		name := c.Key()
 		if len(k.predictions) > maxIndividualClaims {
 			name = "namespace " + c.Namespace
@@ -280,7 +289,8 @@ func (k *predictor) guards(limits map[string]float64) []judge.Guard {
 	started := series.Window{From: first.step(stepStart), To: last.step(stepWatch)}
 	all := series.Window{From: first.step(stepStop), To: last.step(stepWatch)}
 	out := []judge.Guard{
-		{ID: GuardDisturbed, Sentence: disturbedDescription, Series: seriesDisturbed, Limit: limits[GuardDisturbed], Expected: &disturbed, Window: started},
+		{ID: GuardDisturbed, Sentence: disturbedDescription, Series: seriesDisturbed, Limit: limits[GuardDisturbed],
+			Expected: &disturbed, Window: started},
 		{ID: GuardLostFields, Sentence: lostFieldsDescription, Series: seriesLostSum, Limit: limits[GuardLostFields], Window: all},
 	}
 	if k.tested() == 0 {
@@ -294,7 +304,8 @@ func (k *predictor) guards(limits map[string]float64) []judge.Guard {
 
 // computed returns the series that count disturbed Rollouts and pruned fields.
 func (k *predictor) computed(set *series.Set) []*series.Series {
-	disturbed := &series.Series{Name: seriesDisturbed, Unit: "Rollouts", Doc: disturbedDescription, Resources: []string{rolloutResource, setResource, podResource}}
+	disturbed := &series.Series{Name: seriesDisturbed, Unit: "Rollouts", Doc: disturbedDescription,
+		Resources: []string{rolloutResource, setResource, podResource}}
 	lost := &series.Series{Name: seriesLostSum, Unit: "fields", Doc: lostFieldsDescription}
 	begin, ok := set.Resolve(series.Window{From: k.upgrades[0].step(stepStop), To: k.upgrades[0].step(stepStop)})
 	if !ok {

@@ -10,7 +10,8 @@ import (
 )
 
 // probe evaluates a condition for every testable Rollout within one step.
-func (k *predictor) probe(set *series.Set, step string, holds func(c rolloutPrediction, r *recordingIndex, in series.Interval) (string, bool)) judge.Finding {
+func (k *predictor) probe(set *series.Set, step string, holds func(c rolloutPrediction, r *recordingIndex,
+	in series.Interval) (string, bool)) judge.Finding {
 	in, ok := set.Resolve(series.Window{From: step, To: step})
 	if !ok {
 		return judge.Inconclusivef("the script did not reach the end of %q", step)
@@ -81,7 +82,8 @@ func (c scaleUpCheck) Eval(set *series.Set) (judge.Finding, error) {
 		if m.Autoscaled || m.isSpecPaused() || r.wasUpdating(m.InventoryEntry, in) {
 			return got.String(), unchanged
 		}
-		return got.String(), unchanged && got.podsCreated-got.scalingDown.made == 1 && got.podsDeleted == 0 && m.oldReplicaSetsScaledCorrectly(got.scalingDown)
+		return got.String(), unchanged && got.podsCreated-got.scalingDown.made == 1 && got.podsDeleted == 0 &&
+			m.oldReplicaSetsScaledCorrectly(got.scalingDown)
 	}), nil
 }
 

@@ -71,7 +71,8 @@ func (Scenario) Script(ctx context.Context, params any, st *driver.Driver) error
 		return fmt.Errorf("the manifests below %s are not those that the run was planned for: plan it again", p.ManifestPath)
 	}
 	last := p.upgradeSequence()[len(p.upgradeSequence())-1].to
-	s := &upgradeScript{Params: p, st: st, manifests: f, members: p.Inventory.Members, commands: argorollouts.NewCommands(st.Client, scenario.ModelVersion(last))}
+	s := &upgradeScript{Params: p, st: st, manifests: f, members: p.Inventory.Members,
+		commands: argorollouts.NewCommands(st.Client, scenario.ModelVersion(last))}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	bound := bulkapply.BindPods(ctx, st)
@@ -219,7 +220,8 @@ func (s *upgradeScript) promote(ctx context.Context) error {
 		v, _ := s.states.of(s.st.Recorder, rolloutResource, m.Key())
 		return !m.isSpecPaused() && !v.HasCondition("InvalidSpec", "True")
 	}
-	err := s.await(ctx, "every Rollout promoted", s.filterMembers(awake), func(_ InventoryEntry, v *series.View) bool { return isHealthy(v) }, s.newPromoter(ctx))
+	err := s.await(ctx, "every Rollout promoted", s.filterMembers(awake),
+		func(_ InventoryEntry, v *series.View) bool { return isHealthy(v) }, s.newPromoter(ctx))
 	if err != nil {
 		return err
 	}

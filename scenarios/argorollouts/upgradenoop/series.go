@@ -56,18 +56,21 @@ const deadlineAnnotation = "scale-down-deadline"
 func definitions() []series.Definition {
 	gone := series.Text("")
 	rollout := func(name string, value func(*series.View) series.Value) series.Definition {
-		return series.Definition{Name: name, Each: &series.EachObject{Resource: rolloutResource, Deleted: &gone, Value: func(v *series.View) (series.Value, bool) { return value(v), true }}}
+		return series.Definition{Name: name, Each: &series.EachObject{Resource: rolloutResource, Deleted: &gone,
+			Value: func(v *series.View) (series.Value, bool) { return value(v), true }}}
 	}
 	owned := func(name, resource, kind string, value func(*series.View, string) series.Value) series.Definition {
-		return series.Definition{Name: name, Each: &series.EachObject{Resource: resource, Deleted: &gone, Value: func(v *series.View) (series.Value, bool) {
-			owner := ownerOf(v, kind)
-			return value(v, owner), owner != ""
-		}}}
+		return series.Definition{Name: name,
+			Each: &series.EachObject{Resource: resource, Deleted: &gone, Value: func(v *series.View) (series.Value, bool) {
+				owner := ownerOf(v, kind)
+				return value(v, owner), owner != ""
+			}}}
 	}
 	route := func(name, resource string, value func(*series.View) string) series.Definition {
-		return series.Definition{Name: name, Each: &series.EachObject{Resource: resource, Deleted: &gone, Value: func(v *series.View) (series.Value, bool) {
-			return series.Text(value(v)), true
-		}}}
+		return series.Definition{Name: name,
+			Each: &series.EachObject{Resource: resource, Deleted: &gone, Value: func(v *series.View) (series.Value, bool) {
+				return series.Text(value(v)), true
+			}}}
 	}
 	everything := regexp.MustCompile(`^(.*)$`)
 	return []series.Definition{
@@ -79,15 +82,19 @@ func definitions() []series.Definition {
 		rollout(seriesIndex, func(v *series.View) series.Value { return series.Text(index(v)) }),
 		rollout(seriesGeneration, func(v *series.View) series.Value { return series.Number(float64(v.Metadata.Generation)) }),
 		rollout(seriesPhase, func(v *series.View) series.Value { return series.Text(v.Status.Phase) }),
-		{Name: seriesWrites, Each: &series.EachObject{Resource: rolloutResource, Writes: true, Value: func(*series.View) (series.Value, bool) { return series.Number(1), true }}},
+		{Name: seriesWrites, Each: &series.EachObject{Resource: rolloutResource, Writes: true,
+			Value: func(*series.View) (series.Value, bool) { return series.Number(1), true }}},
 		owned(seriesSet, setResource, "Rollout", func(_ *series.View, owner string) series.Value { return series.Text(owner) }),
-		owned(seriesSetSpec, setResource, "Rollout", func(v *series.View, _ string) series.Value { return series.Number(float64(v.Metadata.Generation)) }),
+		owned(seriesSetSpec, setResource, "Rollout", func(v *series.View, _ string) series.Value {
+			return series.Number(float64(v.Metadata.Generation))
+		}),
 		owned(seriesSetSize, setResource, "Rollout", func(v *series.View, _ string) series.Value { return series.Number(size(v)) }),
 		owned(seriesDeadline, setResource, "Rollout", func(v *series.View, _ string) series.Value {
 			return series.Text(v.Metadata.Annotations[deadlineAnnotation])
 		}),
 		owned(seriesPod, podResource, "ReplicaSet", func(_ *series.View, owner string) series.Value { return series.Text(owner) }),
-		owned(seriesRuns, "analysisruns.argoproj.io", "Rollout", func(_ *series.View, owner string) series.Value { return series.Text(owner) }),
+		owned(seriesRuns, "analysisruns.argoproj.io", "Rollout",
+			func(_ *series.View, owner string) series.Value { return series.Text(owner) }),
 		route(seriesSelector, "services", func(v *series.View) string { return string(v.Spec.Selector) }),
 		route(seriesRoutes, "virtualservices.networking.istio.io", routes),
 		route(seriesSubsets, "destinationrules.networking.istio.io", subsets),
@@ -127,7 +134,8 @@ func routes(v *series.View) string {
 	for _, r := range v.Spec.HTTP {
 		var to []string
 		for _, d := range r.Route {
-			to = append(to, strings.TrimSuffix(fmt.Sprintf("%s %s", d.Destination.Host, d.Destination.Subset), " ")+fmt.Sprintf(" %d", d.Weight))
+			to = append(to, strings.TrimSuffix(fmt.Sprintf("%s %s", d.Destination.Host, d.Destination.Subset), " ")+
+				fmt.Sprintf(" %d", d.Weight))
 		}
 		out = append(out, r.Name+": "+strings.Join(to, ", "))
 	}

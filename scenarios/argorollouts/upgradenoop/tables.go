@@ -15,13 +15,15 @@ func (k *predictor) tables() []judge.Table {
 	for i, l := range k.upgrades {
 		out = append(out, k.affectedTables(i, l)...)
 	}
-	again := judge.Table{Title: "Begin again when their manifest is applied under the last version", Head: []string{"rollout", "place", "why"}}
+	again := judge.Table{Title: "Begin again when their manifest is applied under the last version",
+		Head: []string{"rollout", "place", "why"}}
 	for _, c := range k.predictions {
 		if !c.isUntestable() && c.onReapply.Effect != rollouts.Untouched {
 			again.Rows = append(again.Rows, []string{c.Key(), c.Location, c.onReapply.Why})
 		}
 	}
-	not := judge.Table{Title: fmt.Sprintf("Not tested: %d of %d Rollouts", len(k.untested()), len(k.predictions)), Head: []string{"rollout", "place", "why"}}
+	not := judge.Table{Title: fmt.Sprintf("Not tested: %d of %d Rollouts", len(k.untested()), len(k.predictions)),
+		Head: []string{"rollout", "place", "why"}}
 	for _, c := range k.untested() {
 		not.Rows = append(not.Rows, []string{c.Key(), c.Location, c.UntestableReason})
 	}
@@ -59,7 +61,8 @@ func (k *predictor) unloadedRows() [][]string {
 
 // affectedTables lists the Rollouts that one upgrade affects, and advice for each cause.
 func (k *predictor) affectedTables(i int, l upgrade) []judge.Table {
-	touched := judge.Table{Title: fmt.Sprintf("Touched %s: %d of %d Rollouts (%s)", l.step("by"), len(k.affected(i)), len(k.predictions), summarizePredictions(k.predictions, i))}
+	touched := judge.Table{Title: fmt.Sprintf("Touched %s: %d of %d Rollouts (%s)", l.step("by"), len(k.affected(i)),
+		len(k.predictions), summarizePredictions(k.predictions, i))}
 	if k.tested() == 0 {
 		touched.Title = fmt.Sprintf("Touched %s: not known, as no Rollout can be tested", l.step("by"))
 	}
@@ -67,7 +70,8 @@ func (k *predictor) affectedTables(i int, l upgrade) []judge.Table {
 	seen := map[string]bool{}
 	for _, c := range k.affected(i) {
 		cause := []string{string(c.effects[i].Effect), c.effects[i].Why, c.advice(i)}
-		touched.Rows = append(touched.Rows, []string{c.Key(), c.Location, cause[0], c.Strategy, state(c.InventoryEntry), strings.Join(c.Features, ", ")})
+		touched.Rows = append(touched.Rows,
+			[]string{c.Key(), c.Location, cause[0], c.Strategy, state(c.InventoryEntry), strings.Join(c.Features, ", ")})
 		if id := strings.Join(cause, "\n"); !seen[id] {
 			seen[id] = true
 			causes.Rows = append(causes.Rows, cause)
@@ -91,7 +95,8 @@ func (c rolloutPrediction) advice(upgradeIndex int) string {
 	case effect == rollouts.Redeployed && c.Edited:
 		return "release it anew before, with the edit in the Rollout's template and not in its ReplicaSet's; or " + schedule
 	case effect == rollouts.Redeployed:
-		return "before, release it with the rule in the template's own podAntiAffinity, in place of the strategy's antiAffinity; or " + schedule
+		return "before, release it with the rule in the template's own podAntiAffinity, in place of the strategy's antiAffinity; or " +
+			schedule
 	case effect == rollouts.Reverted && c.Twin && upgradeIndex == 0:
 		return "before, delete the older ReplicaSet with the same template; or " + schedule
 	case effect == rollouts.Reverted:

@@ -67,8 +67,10 @@ func affectedRollouts(k *predictor, upgradeIndex int) map[string]rollouts.Effect
 func TestGeneratedRolloutsCoverEachEffect(t *testing.T) {
 	t.Parallel()
 	up := map[string]rollouts.Effect{
-		"required": rollouts.Rewritten, "preferred-beside-own": rollouts.Rewritten, "preferred": rollouts.Redeployed, "preferred-steps": rollouts.Redeployed, "preferred-paused": rollouts.Redeployed,
-		"bluegreen-anti-affinity": rollouts.Redeployed, "edited": rollouts.Redeployed, "edited-paused": rollouts.Redeployed, "twin": rollouts.Reverted,
+		"required": rollouts.Rewritten, "preferred-beside-own": rollouts.Rewritten, "preferred": rollouts.Redeployed,
+		"preferred-steps": rollouts.Redeployed, "preferred-paused": rollouts.Redeployed,
+		"bluegreen-anti-affinity": rollouts.Redeployed, "edited": rollouts.Redeployed, "edited-paused": rollouts.Redeployed,
+		"twin":               rollouts.Reverted,
 		"analysis-reapplied": rollouts.Restarted,
 	}
 	down := maps.Clone(up)

@@ -58,7 +58,8 @@ func (s *objectCache) all(rec *recorder.Recorder) map[string]series.View {
 
 // await waits until every given Rollout satisfies is. It calls help, if not nil, for each one that
 // does not yet. It skips untestable and rejected Rollouts.
-func (s *upgradeScript) await(ctx context.Context, what string, members []InventoryEntry, is func(InventoryEntry, *series.View) bool, help func(InventoryEntry, *series.View) error) error {
+func (s *upgradeScript) await(ctx context.Context, what string, members []InventoryEntry, is func(InventoryEntry,
+	*series.View) bool, help func(InventoryEntry, *series.View) error) error {
 	begin := s.st.Clock.Now()
 	if err := s.st.Recorder.Sync(ctx, rolloutResource); err != nil {
 		return err

@@ -57,7 +57,8 @@ func (AutoscaledScenario) Needs(params any) cluster.Capabilities {
 // Defaults returns parameters that scale from three replicas to six, with connections that outlast
 // the storm.
 func (AutoscaledScenario) Defaults() any {
-	p := &AutoscaledParams{MeshParams: DefaultMeshParams(3, 300), MaxReplicas: 10, Storm: 200, StormFor: scenario.Duration(20 * time.Second), Stabilize: 5}
+	p := &AutoscaledParams{MeshParams: DefaultMeshParams(3, 300), MaxReplicas: 10, Storm: 200,
+		StormFor: scenario.Duration(20 * time.Second), Stabilize: 5}
 	p.ConnectionAge = scenario.Duration(10 * time.Minute)
 	p.Watch = scenario.Duration(20 * time.Second)
 	return p
@@ -71,7 +72,8 @@ func (AutoscaledScenario) Check(params any, _ map[string]string) error {
 	if up := p.scaleUpSizes(); len(up) < 2 {
 		return scenario.NewFieldError("storm", "%d %% make the autoscaler add nothing", p.Storm)
 	} else if lower := time.Duration(len(up)+1) * autoscaling.MaxSyncInterval; p.StormFor.Std() < lower {
-		return scenario.NewFieldError("stormFor", "%s may be over before the autoscaler has answered, expected %s or more", p.StormFor, lower)
+		return scenario.NewFieldError("stormFor", "%s may be over before the autoscaler has answered, expected %s or more",
+			p.StormFor, lower)
 	}
 	return p.MeshParams.Check()
 }
@@ -141,7 +143,9 @@ const scalePollInterval = 100 * time.Millisecond
 func (AutoscaledScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
 	p := params.(*AutoscaledParams)
 	readings := autoscaling.ExternalMetricsStub{Driver: st}
-	if err := st.RunStep(ctx, StepStubMetrics, func(ctx context.Context) error { return readings.Install(ctx, 100*p.Replicas) }); err != nil {
+	if err := st.RunStep(ctx, StepStubMetrics, func(ctx context.Context) error {
+		return readings.Install(ctx, 100*p.Replicas)
+	}); err != nil {
 		return err
 	}
 	ctx, stop := context.WithCancelCause(ctx)
@@ -184,7 +188,8 @@ func (p *AutoscaledParams) autoscale(ctx context.Context, st *driver.Driver) err
 	if err := st.Client.Create(ctx, hpa); err != nil {
 		return fmt.Errorf("creating the autoscaler: %w", err)
 	}
-	return st.WaitFor(ctx, fmt.Sprintf("an autoscaler that wants %d replicas", p.Replicas), autoscaling.HPAs, autoscaling.DiscoveryTimeout, autoscaling.IsStableAt(p.Replicas))
+	return st.WaitFor(ctx, fmt.Sprintf("an autoscaler that wants %d replicas", p.Replicas), autoscaling.HPAs,
+		autoscaling.DiscoveryTimeout, autoscaling.IsStableAt(p.Replicas))
 }
 
 // storm raises the metric for StormFor and then resets it. It scales istiod to follow the HPA until
@@ -257,20 +262,24 @@ func (AutoscaledScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	}
 	out.Claims = append(steady,
 		judge.Claim{
-			ID: "sizes", Sentence: "the autoscaler gives istiod exactly these sizes, in this order", Basis: a.SourceRefs(hpa.RuleTolerance, hpa.RuleStabilized),
+			ID: "sizes", Sentence: "the autoscaler gives istiod exactly these sizes, in this order",
+			Basis: a.SourceRefs(hpa.RuleTolerance, hpa.RuleStabilized),
 			Check: judge.Sequence{Of: seriesDesired, Want: judge.Numbers(append(p.scaleUpSizes(), p.Replicas)...), Window: storm},
 		},
 		a.ScalingActiveClaim(storm),
 		judge.Claim{
-			ID: "unused", Sentence: "replicas that came and went without ever having a connection", Basis: basis(connmodel.RuleSteadyRate, connmodel.RuleScaleOut),
+			ID: "unused", Sentence: "replicas that came and went without ever having a connection",
+			Basis: basis(connmodel.RuleSteadyRate, connmodel.RuleScaleOut),
 			Check: unusedReplicasCheck{fleet: p.MeshParams, nominal: p.unusedProbabilities()},
 		},
 		k.SpreadClaim(StepStorm, n.SpreadText(), connmodel.RuleScaleOut, connmodel.RulePlateau),
-		k.ReconnectsClaim(StepStorm, fmt.Sprintf("%.2f 1/s, and those of replicas that leave", n.FinalState().ReconnectRate()), connmodel.RuleSteadyRate),
+		k.ReconnectsClaim(StepStorm, fmt.Sprintf("%.2f 1/s, and those of replicas that leave", n.FinalState().ReconnectRate()),
+			connmodel.RuleSteadyRate),
 		k.AllConnectedClaim(n))
 	out.Notes = append(out.Notes, metricsStubNote)
 	out.Definitions = slices.Concat(out.Definitions, autoscaling.Definitions(autoscaling.HeartbeatValue), []series.Definition{{
-		Name: seriesDesired, Doc: "spec.replicas as the autoscaler writes it", Object: &series.FromObject{Resource: deployments, Value: func(v *series.View) (series.Value, bool) {
+		Name: seriesDesired, Doc: "spec.replicas as the autoscaler writes it",
+		Object: &series.FromObject{Resource: deployments, Value: func(v *series.View) (series.Value, bool) {
 			if v.Spec.Replicas == nil {
 				return series.Value{}, false
 			}
@@ -348,9 +357,12 @@ func (u unusedReplicasCheck) Eval(set *series.Set) (judge.Finding, error) {
 	if len(chances) == 0 {
 		return judge.Inconclusivef("no replica came and went"), nil
 	}
-	f := judge.Finding{Status: judge.Held, Samples: len(chances), Observed: fmt.Sprintf("%d of %d, which had %d connections together", empty, len(chances), total)}
+	f := judge.Finding{Status: judge.Held, Samples: len(chances),
+		Observed: fmt.Sprintf("%d of %d, which had %d connections together", empty, len(chances), total)}
 	if lower, upper := likelyRange(chances); empty < lower || empty > upper {
-		f.Status, f.Why = judge.Broken, fmt.Sprintf("%d of %d never had a connection, and the model has %d to %d (in all but %.1f %% of its runs)", empty, len(chances), lower, upper, 100*significance)
+		f.Status, f.Why = judge.Broken,
+			fmt.Sprintf("%d of %d never had a connection, and the model has %d to %d (in all but %.1f %% of its runs)",
+				empty, len(chances), lower, upper, 100*significance)
 	}
 	return f, nil
 }

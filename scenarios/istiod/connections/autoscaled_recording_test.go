@@ -21,7 +21,8 @@ func TestAutoscaledRecordingPasses(t *testing.T) {
 func TestTamperedAutoscaledRecordingsBreakClaims(t *testing.T) {
 	t.Parallel()
 	enginetest.AssertTamperingBreaks(t, "one replica more", autoscaledRecording, func(tp *enginetest.Recording) {
-		tp.Set(tp.Find(workload.Deployments, 0, func(_ *recording.Object, v *series.View) bool { return *v.Spec.Replicas == 6 }), 7, "spec", "replicas")
+		tp.Set(tp.Find(workload.Deployments, 0, func(_ *recording.Object, v *series.View) bool { return *v.Spec.Replicas == 6 }),
+			7, "spec", "replicas")
 	}, "sizes")
 	enginetest.AssertTamperingBreaks(t, "the metric is lost", autoscaledRecording, func(tp *enginetest.Recording) {
 		lost := []any{map[string]any{"type": "ScalingActive", "status": "False", "reason": "FailedGetExternalMetric"}}

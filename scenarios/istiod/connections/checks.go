@@ -60,8 +60,10 @@ func (c curveCheck) compare(observed []connmodel.Observation, bands *connmodel.B
 	f = judge.Finding{Status: judge.Held, Samples: len(observed), At: &at, Observed: fmt.Sprintf(
 		"%.1f sd off the model throughout, %.1f at most", out.Scatter, out.Distance)}
 	if !out.Inside {
-		f.Status, f.Why = judge.Broken, fmt.Sprintf("%d readings are %.2f standard deviations off throughout, and %.2f at most: %s was %s where the model has %s (99.9 %% of %d runs of it are at most %.2f and %.2f off)",
-			len(observed), out.Scatter, out.Distance, c.series, c.format(out.Worst.Value), c.format(out.WorstBand.Mean), bands.Runs, out.Tolerance.Scatter, out.Tolerance.Distance)
+		f.Status, f.Why = judge.Broken,
+			fmt.Sprintf("%d readings are %.2f standard deviations off throughout, and %.2f at most: %s was %s where the model has %s (99.9 %% of %d runs of it are at most %.2f and %.2f off)",
+				len(observed), out.Scatter, out.Distance, c.series, c.format(out.Worst.Value), c.format(out.WorstBand.Mean),
+				bands.Runs, out.Tolerance.Scatter, out.Tolerance.Distance)
 	}
 	return f, out.WithinChance, nil
 }
@@ -176,7 +178,8 @@ func (l lifetimeCheck) Eval(set *series.Set) (judge.Finding, error) {
 	lower, upper, n := time.Duration(math.MaxInt64), time.Duration(0), 0
 	for i := range set.Mesh.Connections {
 		c := &set.Mesh.Connections[i]
-		if c.EndReason != series.AfterGoAway || !l.closedByIstiod(c) || !l.replay.window.Contains(c.To) || l.replay.endedWithReplica(set.Mesh, c) {
+		if c.EndReason != series.AfterGoAway || !l.closedByIstiod(c) || !l.replay.window.Contains(c.To) ||
+			l.replay.endedWithReplica(set.Mesh, c) {
 			continue
 		}
 		// The age starts sometime between the accept and the first response.
@@ -187,12 +190,16 @@ func (l lifetimeCheck) Eval(set *series.Set) (judge.Finding, error) {
 		return inconclusive(fmt.Errorf("no connection was old enough to end")), nil
 	case n == 0:
 		return judge.Finding{Status: judge.Broken, Observed: "none ended", Why: fmt.Sprintf(
-			"no connection ended for its age, and %d of them were older than %.1f s: was the age given to istiod?", overdue, l.life.Longest().Seconds())}, nil
+			"no connection ended for its age, and %d of them were older than %.1f s: was the age given to istiod?",
+			overdue, l.life.Longest().Seconds())}, nil
 	}
 	f := judge.Finding{Status: judge.Held, Samples: n, Observed: fmt.Sprintf("%.1f to %.1f s", lower.Seconds(), upper.Seconds())}
-	if low, high := l.life.Shortest()-maxAdmissionDelay-maxObservationDelay, l.life.Longest()+maxObservationDelay; lower < low || upper > high {
-		f.Status, f.Why = l.replay.mismatchStatus(false, fmt.Sprintf("of %d connections that istiod ended, the shortest lived %.2f s and the longest %.2f s, expected %.1f to %.1f s (%s for the admission and %s until it is seen allowed for)",
-			n, lower.Seconds(), upper.Seconds(), l.life.Shortest().Seconds(), l.life.Longest().Seconds(), maxAdmissionDelay, maxObservationDelay))
+	if low, high := l.life.Shortest()-maxAdmissionDelay-maxObservationDelay, l.life.Longest()+maxObservationDelay; lower < low ||
+		upper > high {
+		f.Status, f.Why = l.replay.mismatchStatus(false,
+			fmt.Sprintf("of %d connections that istiod ended, the shortest lived %.2f s and the longest %.2f s, expected %.1f to %.1f s (%s for the admission and %s until it is seen allowed for)",
+				n, lower.Seconds(), upper.Seconds(), l.life.Shortest().Seconds(), l.life.Longest().Seconds(),
+				maxAdmissionDelay, maxObservationDelay))
 	}
 	return f, nil
 }
@@ -264,7 +271,8 @@ func (b allConnectedCheck) Eval(set *series.Set) (judge.Finding, error) {
 		out, err := bands.Check(connmodel.Connected, []connmodel.Observation{{At: bands.Plan.Readings[last], Value: n[1]}})
 		f := judge.Finding{Status: judge.Held, At: &at, Samples: int(n[0]), Observed: fmt.Sprintf("%.0f of %.0f connected", n[1], n[0])}
 		if n[1] < out.WorstBand.Mean && !out.Inside {
-			f.Status, f.Why = judge.Broken, fmt.Sprintf("%.0f proxies are connected at the end, and the model has %.1f", n[1], out.WorstBand.Mean)
+			f.Status, f.Why = judge.Broken,
+				fmt.Sprintf("%.0f proxies are connected at the end, and the model has %.1f", n[1], out.WorstBand.Mean)
 		}
 		return f, out.WithinChance, err
 	})

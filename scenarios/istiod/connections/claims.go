@@ -72,7 +72,8 @@ func (k ClaimBuilder) SteadyClaims() []judge.Claim {
 	}
 	steady := series.Window{From: StepSteady, To: StepSteady}
 	return append(out,
-		k.curveClaim("steady-spread", "before anything is done, the connections are as uneven as chance makes them", connmodel.CoV, series.CoVName, percent, steady,
+		k.curveClaim("steady-spread", "before anything is done, the connections are as uneven as chance makes them",
+			connmodel.CoV, series.CoVName, percent, steady,
 			fmt.Sprintf("%.1f ± %.1f %%", 100*f.BaselineCoV(), 100*f.BaselineCoVStdDev()), connmodel.RuleFloor),
 		k.curveClaim("steady-rate", "and as many begin as end for their age", connmodel.Connects, series.ConnectRateName, 1, steady,
 			fmt.Sprintf("%.2f 1/s", f.ReconnectRate()), connmodel.RuleSteadyRate))
@@ -92,11 +93,13 @@ func (k ClaimBuilder) withRoutingRules(own []connmodel.Rule, more ...connmodel.R
 
 // ReconnectsClaim claims that the rate of new connections follows the model.
 func (k ClaimBuilder) ReconnectsClaim(from, predicted string, rules ...connmodel.Rule) judge.Claim {
-	return k.curveClaim("reconnects", "connections begin at the model's rate, echoes included", connmodel.Connects, series.ConnectRateName, 1,
+	return k.curveClaim("reconnects", "connections begin at the model's rate, echoes included", connmodel.Connects,
+		series.ConnectRateName, 1,
 		series.Window{From: from, To: StepWatch}, predicted, k.withRoutingRules(rules, connmodel.RuleBand)...)
 }
 
-func (k ClaimBuilder) curveClaim(id, sentence string, m connmodel.Metric, name string, scale float64, w series.Window, predicted string, rules ...connmodel.Rule) judge.Claim {
+func (k ClaimBuilder) curveClaim(id, sentence string, m connmodel.Metric, name string, scale float64,
+	w series.Window, predicted string, rules ...connmodel.Rule) judge.Claim {
 	return judge.Claim{ID: id, Sentence: sentence, Basis: basis(rules...),
 		Check: curveCheck{replay: k.replay, metric: m, series: name, scale: scale, window: w, predicted: predicted}}
 }
@@ -104,8 +107,10 @@ func (k ClaimBuilder) curveClaim(id, sentence string, m connmodel.Metric, name s
 // EvenAgainClaim claims that the connections rebalance when the model's do, measured from the start
 // of step since.
 func (k ClaimBuilder) EvenAgainClaim(since, predicted string, rules ...connmodel.Rule) judge.Claim {
-	return judge.Claim{ID: "even-again", Sentence: "the connections are as even again as chance makes them when the model's are", Basis: basis(k.withRoutingRules(rules, connmodel.RuleEven)...),
-		Check: scalarCheck{replay: k.replay, unit: "s", since: since, predicted: predicted, sample: func(b *connmodel.Bands) connmodel.Sample { return b.Even }, observe: k.replay.evenAgainTime}}
+	return judge.Claim{ID: "even-again", Sentence: "the connections are as even again as chance makes them when the model's are",
+		Basis: basis(k.withRoutingRules(rules, connmodel.RuleEven)...),
+		Check: scalarCheck{replay: k.replay, unit: "s", since: since, predicted: predicted,
+			sample: func(b *connmodel.Bands) connmodel.Sample { return b.Even }, observe: k.replay.evenAgainTime}}
 }
 
 // evenAgainTime returns the time of the first of five consecutive balanced samples, like
@@ -143,17 +148,20 @@ func (k ClaimBuilder) OutageClaims(typical, last string) []judge.Claim {
 	laws := basis(k.withRoutingRules([]connmodel.Rule{connmodel.RuleRequestLimit, connmodel.RuleBackOff})...)
 	return []judge.Claim{
 		{ID: "outage", Sentence: "half of the proxies that lose their replica have a control plane again so soon", Basis: laws,
-			Check: scalarCheck{replay: k.replay, unit: "s", early: timingTolerance.Seconds(), late: maxLateness.Seconds(), predicted: typical, sample: func(b *connmodel.Bands) connmodel.Sample { return b.OutageMedian },
+			Check: scalarCheck{replay: k.replay, unit: "s", early: timingTolerance.Seconds(), late: maxLateness.Seconds(),
+				predicted: typical, sample: func(b *connmodel.Bands) connmodel.Sample { return b.OutageMedian },
 				observe: ages(func(all []outage) outage { return byLength(all)[len(all)/2] })}},
 		{ID: "last-outage", Sentence: "and the one that waits longest, so late", Basis: laws,
-			Check: scalarCheck{replay: k.replay, unit: "s", early: timingTolerance.Seconds(), late: maxLateness.Seconds(), predicted: last, sample: func(b *connmodel.Bands) connmodel.Sample { return b.OutageHighest },
+			Check: scalarCheck{replay: k.replay, unit: "s", early: timingTolerance.Seconds(), late: maxLateness.Seconds(),
+				predicted: last, sample: func(b *connmodel.Bands) connmodel.Sample { return b.OutageHighest },
 				observe: ages(func(all []outage) outage { return byLength(all)[len(all)-1] })}},
 	}
 }
 
 // AllConnectedClaim claims that every proxy is connected at the end.
 func (k ClaimBuilder) AllConnectedClaim(n NominalRun) judge.Claim {
-	return judge.Claim{ID: "all-back", Sentence: "at the end every proxy is connected, but for those between two connections", Basis: basis(connmodel.RuleSteadyRate),
+	return judge.Claim{ID: "all-back", Sentence: "at the end every proxy is connected, but for those between two connections",
+		Basis: basis(connmodel.RuleSteadyRate),
 		Check: allConnectedCheck{k.replay, n.ConnectedText()}}
 }
 
@@ -192,9 +200,11 @@ const (
 
 func (k ClaimBuilder) guards(limits map[string]float64, expected guardPeaks) []judge.Guard {
 	guard := func(id, name string, usual, expected float64) judge.Guard {
-		return judge.Guard{ID: id, Sentence: guardDescriptions()[id], Series: name, Limit: judge.LimitOf(limits, id, usual), Expected: &expected, Window: series.Window{From: StepSteady, To: StepWatch}}
+		return judge.Guard{ID: id, Sentence: guardDescriptions()[id], Series: name, Limit: judge.LimitOf(limits, id, usual),
+			Expected: &expected, Window: series.Window{From: StepSteady, To: StepWatch}}
 	}
-	return []judge.Guard{guard(NoControlPlaneGuard, noControlPlaneSeries, defaultNoControlPlaneLimit, expected.without), guard(HottestReplicaGuard, series.MaxOverMeanName, DefaultHottestReplicaLimit, expected.hottest)}
+	return []judge.Guard{guard(NoControlPlaneGuard, noControlPlaneSeries, defaultNoControlPlaneLimit, expected.without),
+		guard(HottestReplicaGuard, series.MaxOverMeanName, DefaultHottestReplicaLimit, expected.hottest)}
 }
 
 // noControlPlaneSeries is the series that NoControlPlaneGuard limits.
@@ -222,15 +232,18 @@ func (k ClaimBuilder) chart() judge.Chart {
 				{Series: series.CoVName, Label: "observed", Band: &judge.Band{Low: covLow, High: covHigh}}}},
 			{Title: "Connections that begin", Unit: "in a second, with the model's band", Lines: []judge.Line{
 				{Series: series.ConnectRateName, Label: "observed", Band: &judge.Band{Low: connectsLow, High: connectsHigh}}}},
-			{Title: "Proxies without a control plane", Unit: "proxies", Lines: []judge.Line{{Series: series.WithoutControlPlaneName, Label: "proxies"}}},
-			{Title: "Replicas that are Ready", Unit: "replicas", Lines: []judge.Line{{Series: series.ReadyReplicasName, Label: "replicas"}}},
+			{Title: "Proxies without a control plane", Unit: "proxies",
+				Lines: []judge.Line{{Series: series.WithoutControlPlaneName, Label: "proxies"}}},
+			{Title: "Replicas that are Ready", Unit: "replicas",
+				Lines: []judge.Line{{Series: series.ReadyReplicasName, Label: "replicas"}}},
 		},
 	}
 }
 
 // computed returns the model's bands as series on the recording's timeline.
 func (r *replay) computed(set *series.Set) []*series.Series {
-	ends := []*series.Series{{Name: covLow, Unit: "%"}, {Name: covHigh, Unit: "%"}, {Name: connectsLow, Unit: "1/s"}, {Name: connectsHigh, Unit: "1/s"}}
+	ends := []*series.Series{{Name: covLow, Unit: "%"}, {Name: covHigh, Unit: "%"}, {Name: connectsLow, Unit: "1/s"},
+		{Name: connectsHigh, Unit: "1/s"}}
 	if r.load(set) != nil {
 		return ends
 	}

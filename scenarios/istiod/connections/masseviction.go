@@ -106,7 +106,8 @@ func (p *MassEvictionParams) evict(ctx context.Context, st *driver.Driver) error
 	if len(victims) < p.Evict {
 		return fmt.Errorf("%d replicas of istiod are there, %d are to be taken away", len(victims), p.Evict)
 	}
-	_, err := st.ControlPlane.Evict(ctx, victims[:p.Evict], component.Eviction{Method: p.removalMethod(st.Capabilities), ReplacedAfter: p.ReplacedAfter.Std()})
+	_, err := st.ControlPlane.Evict(ctx, victims[:p.Evict],
+		component.Eviction{Method: p.removalMethod(st.Capabilities), ReplacedAfter: p.ReplacedAfter.Std()})
 	if errors.Is(err, context.Canceled) {
 		return context.Cause(ctx)
 	}
@@ -163,9 +164,11 @@ func (p *MassEvictionParams) formulaTable() judge.Table {
 	return FormulaTable(
 		rate, chance,
 		[2]string{"orphans", fmt.Sprintf("%.0f of %d", loss.Orphans(), p.Connections)},
-		[2]string{fmt.Sprintf("until they are admitted, at %.3g a second and replica, back-off aside", p.EffectiveRequestLimit()), admitted},
+		[2]string{fmt.Sprintf("until they are admitted, at %.3g a second and replica, back-off aside", p.EffectiveRequestLimit()),
+			admitted},
 		[2]string{"CoV when the replacements are Ready, if all orphans have landed before", fmt.Sprintf("%.0f %%", 100*loss.PeakCoV())},
-		[2]string{"replicas that carry the load then", fmt.Sprintf("%.1f of %d", connmodel.EffectiveReplicas(loss.FinalPool().Replicas, loss.PeakCoV()), loss.FinalPool().Replicas)},
+		[2]string{"replicas that carry the load then",
+			fmt.Sprintf("%.1f of %d", connmodel.EffectiveReplicas(loss.FinalPool().Replicas, loss.PeakCoV()), loss.FinalPool().Replicas)},
 		[2]string{"nothing moves an orphan for", FormatSeconds(dead)},
 		[2]string{"every orphan has moved after", FormatSeconds(over)},
 		[2]string{"the echo, from the one to the other", fmt.Sprintf("%.1f 1/s", loss.WaveRate())},
@@ -183,9 +186,10 @@ const (
 // one replica.
 func (p *MassEvictionParams) addPDBClaims(out *judge.Prediction) {
 	of := func(name, doc string, holds func(code int) bool) series.Definition {
-		return series.Definition{Name: name, Doc: doc, Call: &series.FromCall{Resource: "pods/eviction", Value: func(c *recording.APICall) (series.Value, bool) {
-			return series.Number(float64(c.Code)), holds(c.Code)
-		}}}
+		return series.Definition{Name: name, Doc: doc,
+			Call: &series.FromCall{Resource: "pods/eviction", Value: func(c *recording.APICall) (series.Value, bool) {
+				return series.Number(float64(c.Code)), holds(c.Code)
+			}}}
 	}
 	out.Definitions = append(out.Definitions,
 		of(seriesEvictions, "answers of the Eviction API", func(code int) bool { return code != 0 }),
@@ -198,7 +202,8 @@ func (p *MassEvictionParams) addPDBClaims(out *judge.Prediction) {
 	count := func(id, sentence, of string, n int) judge.Claim {
 		return judge.Claim{ID: id, Sentence: sentence,
 			Basis: []string{"Istio's chart: minAvailable 1, for more than one replica (manifests/charts/istio-control/istio-discovery/templates/poddisruptionbudget.yaml, 1.31)"},
-			Check: judge.Count{Of: of, Min: n, Max: n, LivenessSeries: seriesEvictions, Window: series.Window{From: StepEvict, To: StepEvict}}}
+			Check: judge.Count{Of: of, Min: n, Max: n, LivenessSeries: seriesEvictions,
+				Window: series.Window{From: StepEvict, To: StepEvict}}}
 	}
 	out.Claims = append(out.Claims,
 		count("granted", "the budget lets every replica go but one", seriesGranted, lets),

@@ -33,7 +33,8 @@ type NominalRun struct {
 
 // SimulateNominal runs the model for events whose times are relative to the scenario's action.
 func (f MeshParams) SimulateNominal(events []connmodel.Event) (NominalRun, error) {
-	plan := connmodel.SimulationPlan{Replicas: f.Replicas, Lifetime: f.Lifetime(), Start: connmodel.Equilibrium, RequestLimit: f.EffectiveRequestLimit(), Gap: connmodel.EnvoyGap}
+	plan := connmodel.SimulationPlan{Replicas: f.Replicas, Lifetime: f.Lifetime(), Start: connmodel.Equilibrium,
+		RequestLimit: f.EffectiveRequestLimit(), Gap: connmodel.EnvoyGap}
 	n := NominalRun{actionAt: f.Steady.Std()}
 	if f.Start == StartTogether {
 		plan.Events = connmodel.Arrive(f.Connections, 0, 0)
@@ -106,7 +107,8 @@ func (n NominalRun) SpreadText() string {
 			peak, at = b.Median, b.At
 		}
 	}
-	return fmt.Sprintf("up to %.0f %% after %s, then to %.0f %%", 100*peak, (at - n.actionAt).Round(time.Second), 100*n.FinalState().BaselineCoV())
+	return fmt.Sprintf("up to %.0f %% after %s, then to %.0f %%", 100*peak, (at - n.actionAt).Round(time.Second),
+		100*n.FinalState().BaselineCoV())
 }
 
 // RateText describes the steady reconnect rate and the median peak of the next reconnect wave,
@@ -136,8 +138,9 @@ func (n NominalRun) ConnectedText() string {
 // Table returns the simulated timeline as a table for reports.
 func (n NominalRun) Table(title string) judge.Table {
 	t := judge.Table{
-		Title: fmt.Sprintf("%s: what %d runs of the model have, if a replica is Ready %s after its start", title, n.bands.Runs, NominalStartTime),
-		Head:  []string{"after", "CoV %, 5 to 95 % of runs", "fullest / mean", "connected", "begin in 1 s"},
+		Title: fmt.Sprintf("%s: what %d runs of the model have, if a replica is Ready %s after its start",
+			title, n.bands.Runs, NominalStartTime),
+		Head: []string{"after", "CoV %, 5 to 95 % of runs", "fullest / mean", "connected", "begin in 1 s"},
 	}
 	curves := map[connmodel.Metric][]connmodel.Band{}
 	for _, m := range connmodel.Metrics() {
@@ -151,7 +154,8 @@ func (n NominalRun) Table(title string) judge.Table {
 		t.Rows = append(t.Rows, []string{
 			since.String(), fmt.Sprintf("%.0f (%.0f to %.0f)", 100*b.Median, 100*b.Low, 100*b.High),
 			fmt.Sprintf("%.2f", curves[connmodel.MaxOverMean][i].Median), fmt.Sprintf("%.0f", curves[connmodel.Connected][i].Median),
-			fmt.Sprintf("%.0f (%.0f to %.0f)", curves[connmodel.Connects][i].Median, curves[connmodel.Connects][i].Low, curves[connmodel.Connects][i].High),
+			fmt.Sprintf("%.0f (%.0f to %.0f)", curves[connmodel.Connects][i].Median, curves[connmodel.Connects][i].Low,
+				curves[connmodel.Connects][i].High),
 		})
 	}
 	return t

@@ -91,13 +91,18 @@ func (f MeshParams) rampTime() time.Duration {
 // Check rejects parameters for which the scenario's results would be meaningless.
 func (f MeshParams) Check() error {
 	if f.Start == StartTogether && f.Steady.Std() >= f.Lifetime().Shortest() {
-		return scenario.NewFieldError("steady", "%s is no shorter than the %s after which the first connections end, which all began together", f.Steady, f.Lifetime().Shortest())
+		return scenario.NewFieldError("steady",
+			"%s is no shorter than the %s after which the first connections end, which all began together",
+			f.Steady, f.Lifetime().Shortest())
 	}
 	if lower := float64(f.Connections) / float64(f.Replicas) / time.Hour.Seconds(); f.EffectiveRequestLimit() < lower {
-		return scenario.NewFieldError("requestLimit", "at %g a second %d replicas take more than an hour to admit %d proxies, expected more than %.2g", f.EffectiveRequestLimit(), f.Replicas, f.Connections, lower)
+		return scenario.NewFieldError("requestLimit",
+			"at %g a second %d replicas take more than an hour to admit %d proxies, expected more than %.2g",
+			f.EffectiveRequestLimit(), f.Replicas, f.Connections, lower)
 	}
 	if f.Connections < 2*f.Replicas {
-		return scenario.NewFieldError("connections", "%d on %d replicas are less than two each: how even they are says nothing", f.Connections, f.Replicas)
+		return scenario.NewFieldError("connections", "%d on %d replicas are less than two each: how even they are says nothing",
+			f.Connections, f.Replicas)
 	}
 	return nil
 }

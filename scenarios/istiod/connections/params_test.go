@@ -15,7 +15,8 @@ func TestRampProducesRandomImbalance(t *testing.T) {
 	for _, f := range []MeshParams{DefaultMeshParams(8, 400), DefaultMeshParams(3, 300), DefaultMeshParams(24, 862)} {
 		over := f.Proxies().RampUp
 		bands, err := connmodel.Simulate(t.Context(), connmodel.SimulationPlan{
-			Replicas: f.Replicas, Lifetime: f.Lifetime(), Start: connmodel.Equilibrium, RequestLimit: f.EffectiveRequestLimit(), Gap: connmodel.EnvoyGap,
+			Replicas: f.Replicas, Lifetime: f.Lifetime(), Start: connmodel.Equilibrium, RequestLimit: f.EffectiveRequestLimit(),
+			Gap:    connmodel.EnvoyGap,
 			Events: connmodel.Arrive(f.Connections, 0, over), Readings: []time.Duration{over + 20*time.Second},
 		}, 500, seed)
 		if err != nil {
@@ -31,7 +32,8 @@ func TestRampProducesRandomImbalance(t *testing.T) {
 func TestPredictionTextsForEdgeCases(t *testing.T) {
 	t.Parallel()
 	replaced := func(n int) []connmodel.Event {
-		return append(connmodel.Leave(0, connmodel.Cut(), connmodel.FirstReplicas(n)...), connmodel.Ready(connmodel.Spaced(n, NominalStartTime, NominalStartTime)...)...)
+		return append(connmodel.Leave(0, connmodel.Cut(), connmodel.FirstReplicas(n)...),
+			connmodel.Ready(connmodel.Spaced(n, NominalStartTime, NominalStartTime)...)...)
 	}
 	typical := func(n NominalRun) string { text, _ := n.OutageTexts(); return text }
 	for name, c := range map[string]struct {

@@ -22,7 +22,8 @@ func TestRequestLimitDelayIsSeparatedFromMachineDelay(t *testing.T) {
 	}
 	window := series.Interval{From: s, To: 50 * s}
 	seen := func(replica int, held, refusal, admitted, answer time.Duration) connmodel.Attempt {
-		return connmodel.Attempt{Replica: replica, At: s, Accepted: 5 * ms, LimiterDelay: held, Refusal: refusal, Admitted: accepted - window.From + admitted, FirstResponse: answer}
+		return connmodel.Attempt{Replica: replica, At: s, Accepted: 5 * ms, LimiterDelay: held, Refusal: refusal,
+			Admitted: accepted - window.From + admitted, FirstResponse: answer}
 	}
 	for name, c := range map[string]struct {
 		attempts []series.Attempt

@@ -114,8 +114,11 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 				}
 			}
 		}, "lives"},
-		"all orphans choose one replica":                  {eviction, func(tp *enginetest.Recording) { pinToOneReplica(tp, tp.StepBegin(connections.StepEvict)) }, "spread"},
-		"all proxies stick to one replica from the begin": {scaleOut, func(tp *enginetest.Recording) { pinToOneReplica(tp, 0) }, "steady-spread"},
+		"all orphans choose one replica": {eviction, func(tp *enginetest.Recording) {
+			pinToOneReplica(tp, tp.StepBegin(connections.StepEvict))
+		}, "spread"},
+		"all proxies stick to one replica from the begin": {scaleOut, func(tp *enginetest.Recording) { pinToOneReplica(tp, 0) },
+			"steady-spread"},
 		"nobody reconnects after the scale-out": {scaleOut, func(tp *enginetest.Recording) {
 			begin := tp.Facts[tp.StepBegin(connections.StepWatch)].T
 			dropProxyEvents(tp, func(c *recording.Connection) bool { return c.Event == recording.GoAway && c.AtNS > begin })
@@ -149,7 +152,8 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 				return true
 			})
 		}, "reconnects"},
-		"pods are led to by kube-proxy while they are Ready, to the instant": {evictionOfPods, func(tp *enginetest.Recording) { followReadiness(tp) }, "reconnects"},
+		"pods are led to by kube-proxy while they are Ready, to the instant": {evictionOfPods,
+			func(tp *enginetest.Recording) { followReadiness(tp) }, "reconnects"},
 	} {
 		enginetest.AssertTamperingBreaks(t, name, c.recording, c.alter, c.claim)
 	}
@@ -229,8 +233,10 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 		want  string
 		of    string
 	}{
-		"the proxies were starved": {insert(recording.Record{Late: &recording.LateTick{Sampler: recording.FleetSampler, ByNS: int64(800 * time.Millisecond)}}), "starved for 800ms", scaleOut},
-		"orphans come back three seconds later, on a machine that can make them": {delayReconnects, "the machine was too slow to tell, an attempt to connect took", atOnce},
+		"the proxies were starved": {insert(recording.Record{Late: &recording.LateTick{Sampler: recording.FleetSampler,
+			ByNS: int64(800 * time.Millisecond)}}), "starved for 800ms", scaleOut},
+		"orphans come back three seconds later, on a machine that can make them": {delayReconnects,
+			"the machine was too slow to tell, an attempt to connect took", atOnce},
 		"a proxy is connected twice": {func(tp *enginetest.Recording) {
 			for i, f := range tp.Facts[tp.StepBegin(connections.StepWatch):] {
 				if f.Connection != nil && f.Connection.Event == recording.Closed {

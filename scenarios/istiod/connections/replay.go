@@ -128,7 +128,8 @@ func (r *replay) mismatchStatus(chance bool, why string) (judge.Status, string) 
 	}
 	switch {
 	case longest > slowAttempt:
-		return judge.Inconclusive, fmt.Sprintf("the machine was too slow to tell, an attempt to connect took %.1f s: %s", longest.Seconds(), why)
+		return judge.Inconclusive, fmt.Sprintf("the machine was too slow to tell, an attempt to connect took %.1f s: %s",
+			longest.Seconds(), why)
 	case chance:
 		return judge.Inconclusive, "so little off that it may be chance, which another run tells: " + why
 	}

@@ -54,7 +54,8 @@ func (RestartScenario) Check(params any, _ map[string]string) error {
 		return scenario.NewFieldError("to", "%q is no version, expected one that `reckon build --list` has, or directory@version", p.To)
 	}
 	if p.MaxSurge.Value < 1 {
-		return scenario.NewFieldError("maxSurge", "%s lets no replica begin before another has gone, and none goes before: expected at least one replica", p.MaxSurge)
+		return scenario.NewFieldError("maxSurge",
+			"%s lets no replica begin before another has gone, and none goes before: expected at least one replica", p.MaxSurge)
 	}
 	return p.MeshParams.Check()
 }
@@ -141,7 +142,8 @@ func (p *RestartParams) formulaTable() judge.Table {
 	return FormulaTable(
 		rate, chance,
 		[2]string{"replicas replaced at once", fmt.Sprintf("%d of %d", p.surge(), p.Replicas)},
-		[2]string{"connections that move", fmt.Sprintf("all %d, those of early replicas to such as go later more than once", p.Connections)},
+		[2]string{"connections that move",
+			fmt.Sprintf("all %d, those of early replicas to such as go later more than once", p.Connections)},
 		[2]string{"the echo, after a connection was made", fmt.Sprintf("%.1f to %.1f s", from.Seconds(), to.Seconds())},
 		[2]string{"of the herd is left, an age later", fmt.Sprintf("%.1f %%", 100*p.Lifetime().Harmonic())},
 		[2]string{"half of it after", half.Round(time.Second).String()},

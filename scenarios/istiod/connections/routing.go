@@ -87,7 +87,8 @@ func (p readyPeriod) departure(fleet *series.ConnectionHistory) connmodel.Depart
 			}
 		}
 	}
-	return connmodel.Departure{From: p.cut.From - p.to, To: p.cut.To - p.to, Stops: connmodel.Span{From: p.cut.To - p.to, To: stopped - p.to}}
+	return connmodel.Departure{From: p.cut.From - p.to, To: p.cut.To - p.to,
+		Stops: connmodel.Span{From: p.cut.To - p.to, To: stopped - p.to}}
 }
 
 // disconnectDelays returns how long after a process went away each of its connections was observed

@@ -29,7 +29,8 @@ func service(states map[time.Duration][]string) *kubeproxy.ServiceHistory {
 		}
 		out.Changes = append(out.Changes, c)
 		out.Log = append(out.Log, kubeproxy.LogEntry{At: at, Kind: kubeproxy.SliceChanged},
-			kubeproxy.LogEntry{At: at + 2*s, Kind: kubeproxy.WriteStarted}, kubeproxy.LogEntry{At: at + 3*s, Kind: kubeproxy.SyncDone, Took: 2 * s})
+			kubeproxy.LogEntry{At: at + 2*s, Kind: kubeproxy.WriteStarted},
+			kubeproxy.LogEntry{At: at + 3*s, Kind: kubeproxy.SyncDone, Took: 2 * s})
 	}
 	return &out
 }
@@ -52,23 +53,28 @@ func TestRoutingRulesFollowKubeProxy(t *testing.T) {
 	}{
 		"of processes nothing leads": {[]series.Replica{replica("a", 0, 50*s)}, nil, nil, ""},
 		"rules follow": {
-			[]series.Replica{replica("a", 0, 20*s), replica("b", 15*s, 50*s)}, service(map[time.Duration][]string{0: {"a"}, 15 * s: {"a", "b"}, 20 * s: {"b"}}),
+			[]series.Replica{replica("a", 0, 20*s), replica("b", 15*s, 50*s)},
+			service(map[time.Duration][]string{0: {"a"}, 15 * s: {"a", "b"}, 20 * s: {"b"}}),
 			[]connmodel.ServiceRules{rules(0, 0, 0), rules(7*s, 8*s, 0, 1), rules(12*s, 13*s, 1)}, "",
 		},
 		"those last written before the window are in force, and who was led to before that is forgotten": {
-			[]series.Replica{replica("x", 0, 4*s), replica("a", 0, 50*s), replica("b", 4*s, 50*s)}, service(map[time.Duration][]string{0: {"a", "x"}, 5 * s: {"a", "b"}}),
+			[]series.Replica{replica("x", 0, 4*s), replica("a", 0, 50*s), replica("b", 4*s, 50*s)},
+			service(map[time.Duration][]string{0: {"a", "x"}, 5 * s: {"a", "b"}}),
 			[]connmodel.ServiceRules{rules(0, 0, 0, 1)}, "",
 		},
 		"a pod that was seen Ready late is led to no sooner": {
-			[]series.Replica{replica("a", 0, 50*s), replica("b", 20*s, 50*s)}, service(map[time.Duration][]string{0: {"a"}, 15 * s: {"a", "b"}}),
+			[]series.Replica{replica("a", 0, 50*s), replica("b", 20*s, 50*s)},
+			service(map[time.Duration][]string{0: {"a"}, 15 * s: {"a", "b"}}),
 			[]connmodel.ServiceRules{rules(0, 0, 0), rules(10*s, 10*s, 0, 1)}, "",
 		},
 		"nor what is written after that": {
-			[]series.Replica{replica("a", 0, 50*s), replica("b", 25*s, 50*s)}, service(map[time.Duration][]string{0: {"a"}, 15 * s: {"a", "b"}, 19 * s: {"a"}}),
+			[]series.Replica{replica("a", 0, 50*s), replica("b", 25*s, 50*s)},
+			service(map[time.Duration][]string{0: {"a"}, 15 * s: {"a", "b"}, 19 * s: {"a"}}),
 			[]connmodel.ServiceRules{rules(0, 0, 0), rules(15*s, 15*s, 0, 1), rules(15*s, 15*s, 0)}, "",
 		},
 		"one that comes back has another number": {
-			[]series.Replica{{Name: "a", Ready: []series.Interval{{From: 0, To: 20 * s}, {From: 30 * s, To: 50 * s}}}, replica("b", 0, 50*s)},
+			[]series.Replica{{Name: "a", Ready: []series.Interval{{From: 0, To: 20 * s}, {From: 30 * s, To: 50 * s}}},
+				replica("b", 0, 50*s)},
 			service(map[time.Duration][]string{0: {"a", "b"}, 20 * s: {"b"}, 30 * s: {"a", "b"}}),
 			[]connmodel.ServiceRules{rules(0, 0, 0, 1), rules(12*s, 13*s, 1), rules(22*s, 23*s, 2, 1)}, "",
 		},
@@ -79,7 +85,8 @@ func TestRoutingRulesFollowKubeProxy(t *testing.T) {
 			[]series.Replica{replica("a", 0, 50*s)}, service(map[time.Duration][]string{0: {"x"}}), nil, "led to x",
 		},
 		"kube-proxy must have said it": {
-			[]series.Replica{replica("a", 0, 50*s)}, &kubeproxy.ServiceHistory{Changes: []kubeproxy.SliceChange{{Listed: true}}}, nil, "did not say when",
+			[]series.Replica{replica("a", 0, 50*s)}, &kubeproxy.ServiceHistory{Changes: []kubeproxy.SliceChange{{Listed: true}}},
+			nil, "did not say when",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -124,17 +131,21 @@ func TestPodDepartureUsesRecordedTimes(t *testing.T) {
 		fleet series.ConnectionHistory
 		want  connmodel.Departure
 	}{
-		"a process takes its connections along": {series.ConnectionHistory{Connections: connections, Replicas: []series.Replica{said(0, 20*s)}}, connmodel.Cut()},
+		"a process takes its connections along": {series.ConnectionHistory{Connections: connections,
+			Replicas: []series.Replica{said(0, 20*s)}}, connmodel.Cut()},
 		"a pod's end when they do, and its network by when it has stopped": {
-			series.ConnectionHistory{Connections: connections, Replicas: []series.Replica{said(25*s, 26*s)}, Service: &kubeproxy.ServiceHistory{}},
+			series.ConnectionHistory{Connections: connections, Replicas: []series.Replica{said(25*s, 26*s)},
+				Service: &kubeproxy.ServiceHistory{}},
 			connmodel.Departure{From: 2 * s, To: 3 * s, Stops: connmodel.Span{From: 3 * s, To: 5 * s}},
 		},
 		"or is gone, if nobody said that": {
-			series.ConnectionHistory{Connections: connections, Replicas: []series.Replica{said(0, 26*s)}, Service: &kubeproxy.ServiceHistory{}},
+			series.ConnectionHistory{Connections: connections, Replicas: []series.Replica{said(0, 26*s)},
+				Service: &kubeproxy.ServiceHistory{}},
 			connmodel.Departure{From: 2 * s, To: 3 * s, Stops: connmodel.Span{From: 3 * s, To: 6 * s}},
 		},
 		"one without connections ends when it leaves": {
-			series.ConnectionHistory{Replicas: []series.Replica{said(25*s, 26*s)}, Service: &kubeproxy.ServiceHistory{}}, connmodel.Departure{Stops: connmodel.Span{To: 5 * s}},
+			series.ConnectionHistory{Replicas: []series.Replica{said(25*s, 26*s)}, Service: &kubeproxy.ServiceHistory{}},
+			connmodel.Departure{Stops: connmodel.Span{To: 5 * s}},
 		},
 	} {
 		replicas := MeshParams{}.readyPeriods(&c.fleet, series.Interval{To: 50 * s})
@@ -149,15 +160,18 @@ func TestLateObservedRemovalUsesFirstDisconnect(t *testing.T) {
 	t.Parallel()
 	left := replica("a", 0, 20*s)
 	left.Stopped = 21 * s
-	fleet := &series.ConnectionHistory{Replicas: []series.Replica{left}, Service: &kubeproxy.ServiceHistory{}, Connections: []series.Connection{
-		{Replica: "a", To: 15 * s, EndReason: series.Lost, Code: "Unavailable"}, // long before
-		{Replica: "a", To: 20*s - 200*time.Millisecond, EndReason: series.Lost, Code: "Unavailable"},
-		{Replica: "a", To: 20*s - 100*time.Millisecond, EndReason: series.AfterGoAway, Code: "Unavailable", GoAwayAt: 20*s - 150*time.Millisecond},
-		// reached its maximum age
-		{Replica: "a", To: 20*s - 100*time.Millisecond, EndReason: series.AfterGoAway, Code: "Unavailable", GoAwayAt: 9 * s},
-	}}
+	fleet := &series.ConnectionHistory{Replicas: []series.Replica{left}, Service: &kubeproxy.ServiceHistory{},
+		Connections: []series.Connection{
+			{Replica: "a", To: 15 * s, EndReason: series.Lost, Code: "Unavailable"}, // long before
+			{Replica: "a", To: 20*s - 200*time.Millisecond, EndReason: series.Lost, Code: "Unavailable"},
+			{Replica: "a", To: 20*s - 100*time.Millisecond, EndReason: series.AfterGoAway, Code: "Unavailable",
+				GoAwayAt: 20*s - 150*time.Millisecond},
+			// reached its maximum age
+			{Replica: "a", To: 20*s - 100*time.Millisecond, EndReason: series.AfterGoAway, Code: "Unavailable", GoAwayAt: 9 * s},
+		}}
 	got := MeshParams{}.readyPeriods(fleet, series.Interval{To: 50 * s})[0]
-	want := connmodel.Departure{To: 100 * time.Millisecond, Stops: connmodel.Span{From: 100 * time.Millisecond, To: 1200 * time.Millisecond}}
+	want := connmodel.Departure{To: 100 * time.Millisecond,
+		Stops: connmodel.Span{From: 100 * time.Millisecond, To: 1200 * time.Millisecond}}
 	if d := got.departure(fleet); !cmp.Equal(d, want) || got.to != 20*s-200*time.Millisecond {
 		t.Errorf("%+v at %s, want %+v at 19.8s", d, got.to, want)
 	}

@@ -144,10 +144,12 @@ func against(m memmodel.Measurement, measured float64) string {
 
 func gridTable(b *bytes.Buffer, all []baseline) {
 	b.WriteString("\nMemory. Peaks are the most that was ever resident by then; `x` is the hypothesis by the measured burst.\n")
-	table(b, "endpoints", "connections", "no connections", "slow ramp", "full push", "burst", "live heap: none", "after the ramp", "after the burst", "240 MB + 400 B x N x E")
+	table(b, "endpoints", "connections", "no connections", "slow ramp", "full push", "burst", "live heap: none",
+		"after the ramp", "after the burst", "240 MB + 400 B x N x E")
 	for _, x := range all {
 		m := x.Measurement
-		row(b, fmt.Sprint(m.Endpoints), fmt.Sprint(m.Connections), memmodel.FormatBytes(m.Idle), memmodel.FormatBytes(m.Ramp), memmodel.FormatBytes(m.Push), memmodel.FormatBytes(m.Burst),
+		row(b, fmt.Sprint(m.Endpoints), fmt.Sprint(m.Connections), memmodel.FormatBytes(m.Idle),
+			memmodel.FormatBytes(m.Ramp), memmodel.FormatBytes(m.Push), memmodel.FormatBytes(m.Burst),
 			memmodel.FormatBytes(m.LiveIdle), memmodel.FormatBytes(m.LiveRamp), memmodel.FormatBytes(m.LiveBurst), against(m, m.Burst))
 	}
 }
@@ -158,7 +160,8 @@ func cpuTable(b *bytes.Buffer, all []baseline) {
 	for _, x := range all {
 		m, n := x.Measurement, float64(x.Connections)
 		ms := func(s float64) string { return fmt.Sprintf("%.1f ms", 1000*s/n) }
-		row(b, fmt.Sprint(m.Endpoints), fmt.Sprint(m.Connections), memmodel.FormatBytes(m.Sent), ms(m.CPURamp), ms(m.CPUPush), ms(m.CPUBurst))
+		row(b, fmt.Sprint(m.Endpoints), fmt.Sprint(m.Connections), memmodel.FormatBytes(m.Sent), ms(m.CPURamp),
+			ms(m.CPUPush), ms(m.CPUBurst))
 	}
 }
 

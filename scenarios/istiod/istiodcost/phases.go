@@ -139,7 +139,8 @@ func (a pushCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 	f := judge.Finding{Status: judge.Held, Detail: a.table(all)}
 	for _, p := range all {
 		if !p.complete {
-			return judge.Finding{Status: judge.Inconclusive, Observed: "-", Detail: f.Detail, Why: fmt.Sprintf("the recording does not have all of the phase %q", p.name)}, nil
+			return judge.Finding{Status: judge.Inconclusive, Observed: "-", Detail: f.Detail,
+				Why: fmt.Sprintf("the recording does not have all of the phase %q", p.name)}, nil
 		}
 	}
 	f.Observed = fmt.Sprintf("%.0f, then %.0f; %.0f of the second", all[ramp].clusters, all[push].clusters, all[burst].clusters)
@@ -147,7 +148,8 @@ func (a pushCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 	for i, want := range a.want() {
 		if all[i].clusters != want && f.Status == judge.Held {
 			f.Status = judge.Broken
-			f.Why = fmt.Sprintf("%s has sent %.0f answers with clusters by the end of the phase %q, and %.0f are one for each time that a proxy is due one", all[i].replica, all[i].clusters, all[i].name, want)
+			f.Why = fmt.Sprintf("%s has sent %.0f answers with clusters by the end of the phase %q, and %.0f are one for each time that a proxy is due one",
+				all[i].replica, all[i].clusters, all[i].name, want)
 		}
 	}
 	return f, nil
@@ -157,12 +159,14 @@ func (a pushCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 func (a pushCountCheck) table(all []phase) *judge.Table {
 	t := &judge.Table{
 		Title: "what each phase took",
-		Head:  []string{"phase", "istiod", "answers with clusters", "sent per proxy", "CPU", "CPU per proxy", "resident", "peak so far", "live heap"},
+		Head: []string{"phase", "istiod", "answers with clusters", "sent per proxy", "CPU", "CPU per proxy",
+			"resident", "peak so far", "live heap"},
 	}
 	for i, p := range all {
 		row := []string{p.name, p.replica, "-", "-", "-", "-", "-", "-", "-"}
 		if p.complete {
-			row = []string{p.name, p.replica, fmt.Sprintf("%.0f", p.clusters), memmodel.FormatBytes(p.sent / float64(a.proxies)), fmt.Sprintf("%.2f s", p.cpu),
+			row = []string{p.name, p.replica, fmt.Sprintf("%.0f", p.clusters), memmodel.FormatBytes(p.sent / float64(a.proxies)),
+				fmt.Sprintf("%.2f s", p.cpu),
 				fmt.Sprintf("%.1f ms", 1000*p.cpu/float64(a.proxies)), memmodel.FormatBytes(p.resident), memmodel.FormatBytes(p.peak), "-"}
 			if i == idle {
 				row[2], row[3], row[5] = "-", "-", "-"

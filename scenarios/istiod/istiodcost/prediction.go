@@ -55,8 +55,10 @@ func (p *Params) predict(limits map[string]float64, laws memoryLaws) judge.Predi
 		Claims: []judge.Claim{
 			p.connected("connected", "every proxy that comes one by one is connected", StepRampHeap),
 			{ID: "services", Sentence: "istiod knows the services of the mesh, and next to none beside", Basis: []string{basisPush},
-				Check: judge.Bound{Of: servicesName, Extreme: judge.Highest, Low: float64(p.services()), High: float64(p.services() + clusterServices), Window: series.Window{From: StepIdle, To: StepPush}}},
-			{ID: "answers", Sentence: "a proxy is sent its clusters when it connects, and once by a change that concerns all", Basis: []string{basisInitialPush, basisPush}, Check: pushCountCheck{p.Connections}},
+				Check: judge.Bound{Of: servicesName, Extreme: judge.Highest, Low: float64(p.services()),
+					High: float64(p.services() + clusterServices), Window: series.Window{From: StepIdle, To: StepPush}}},
+			{ID: "answers", Sentence: "a proxy is sent its clusters when it connects, and once by a change that concerns all",
+				Basis: []string{basisInitialPush, basisPush}, Check: pushCountCheck{p.Connections}},
 			p.connected("connected-again", "and every one is connected again after the first istiod was lost", StepBurstHeap),
 		},
 	}
@@ -77,7 +79,8 @@ const clusterServices = 3
 func (p *Params) connected(id, sentence, step string) judge.Claim {
 	n := float64(p.Connections)
 	return judge.Claim{ID: id, Sentence: sentence, Basis: []string{basisInitialPush},
-		Check: judge.Bound{Of: series.ConnectedName, Extreme: judge.Lowest, Low: n, High: n, Unit: "proxies", Window: series.Window{From: step, To: step}}}
+		Check: judge.Bound{Of: series.ConnectedName, Extreme: judge.Lowest, Low: n, High: n, Unit: "proxies",
+			Window: series.Window{From: step, To: step}}}
 }
 
 // committedLaws fits the laws to the measurements committed to the repository.
@@ -111,15 +114,19 @@ func (p *Params) memoryClaims(laws memoryLaws) []judge.Claim {
 			low = math.Inf(-1)
 		}
 		return judge.Claim{ID: id, Sentence: sentence, Basis: append(basis, basisLaw),
-			Check: judge.Bound{Of: of, Extreme: judge.Highest, Low: low, High: high, Unit: "MB", Window: series.Window{From: step, To: step}}}
+			Check: judge.Bound{Of: of, Extreme: judge.Highest, Low: low, High: high, Unit: "MB",
+				Window: series.Window{From: step, To: step}}}
 	}
 	ramp := claim("ramp", "proxies that come one by one take little memory beside it", memmodel.Ramp, peakName(first), StepRamp)
 	ramp.Check = rampCheck{ramp.Check.(judge.Bound)}
 	return []judge.Claim{
-		claim("live-heap", "what the heap holds follows from connections and endpoints", memmodel.Live, liveName(heapRamp), StepRampHeap, basisHeap),
-		claim("live-heap-again", "and is the same whether they came one by one or at once", memmodel.Live, liveName(heapBurst), StepBurstHeap, basisHeap),
+		claim("live-heap", "what the heap holds follows from connections and endpoints", memmodel.Live,
+			liveName(heapRamp), StepRampHeap, basisHeap),
+		claim("live-heap-again", "and is the same whether they came one by one or at once", memmodel.Live,
+			liveName(heapBurst), StepBurstHeap, basisHeap),
 		ramp,
-		claim("push", "a push to all at once takes more, for as long as what it sends is not garbage that was collected", memmodel.Push, peakName(first), StepPush),
+		claim("push", "a push to all at once takes more, for as long as what it sends is not garbage that was collected",
+			memmodel.Push, peakName(first), StepPush),
 		claim("burst", "and so does the connecting of all at once", memmodel.Burst, peakName(second), StepBurst),
 	}
 }
@@ -167,11 +174,13 @@ const confidence = 0.95
 // tables returns the predicted memory for these parameters, and the laws' coefficients.
 func (p *Params) tables(laws memoryLaws) []judge.Table {
 	names := memmodel.TermNames()
-	terms := judge.Table{Title: "the laws, with intervals at 95 %", Head: append([]string{"law"}, append(names[:], "exponent", "scatter")...)}
+	terms := judge.Table{Title: "the laws, with intervals at 95 %",
+		Head: append([]string{"law"}, append(names[:], "exponent", "scatter")...)}
 	load := p.load()
 	here := judge.Table{
-		Title: fmt.Sprintf("memory for %d connections, %d endpoints of which a proxy sees %d", load.Connections, load.Endpoints, load.Visible),
-		Head:  []string{"law", "expected", "one run in 20 is outside", "one in 1000"},
+		Title: fmt.Sprintf("memory for %d connections, %d endpoints of which a proxy sees %d", load.Connections,
+			load.Endpoints, load.Visible),
+		Head: []string{"law", "expected", "one run in 20 is outside", "one in 1000"},
 	}
 	for _, q := range memmodel.Quantities() {
 		row, l := []string{string(q)}, laws[q]

@@ -116,7 +116,8 @@ func syntheticLaws(t *testing.T) memoryLaws {
 	var all []memmodel.Measurement
 	for i, endpoints := range []int{0, 500, 2000, 8000} {
 		for j, connections := range []int{50, 200, 400} {
-			l, none := memmodel.Load{Connections: connections, Endpoints: endpoints, Visible: endpoints}, memmodel.Load{Endpoints: endpoints}
+			l, none := memmodel.Load{Connections: connections, Endpoints: endpoints, Visible: endpoints},
+				memmodel.Load{Endpoints: endpoints}
 			off := 1 + 0.02*float64((i+j)%3-1)
 			all = append(all, memmodel.Measurement{
 				Load: l, Idle: slow(none) / off, LiveIdle: live(none) / off, LiveRamp: live(l) * off, LiveBurst: live(l) / off,
@@ -191,18 +192,25 @@ func TestDeviationsBreakTheirClaims(t *testing.T) {
 		change func(*Params)
 		claims []string
 	}{
-		"a heap that keeps what was sent":    {typical().replaced(recording.LiveHeap, first, twice), nil, []string{"live-heap"}},
-		"a heap that a burst leaves larger":  {typical().replaced(recording.LiveHeap, second, twice), nil, []string{"live-heap-again"}},
-		"twice the memory of the first":      {typical().replaced(recording.PeakMemory, first, twice), nil, []string{"ramp", "push"}},
-		"twice the memory of the second":     {typical().replaced(recording.PeakMemory, second, twice), nil, []string{"burst"}},
-		"half the memory of the second":      {typical().replaced(recording.PeakMemory, second, func(v float64) float64 { return v / 2 }), nil, []string{"burst"}},
-		"twice of one that is held back":     {typical().replaced(recording.PeakMemory, second, twice), func(p *Params) { p.Limit = 512 }, []string{"burst"}},
-		"half of one that is held back":      {typical().replaced(recording.PeakMemory, second, func(v float64) float64 { return v / 2 }), func(p *Params) { p.Limit = 512 }, nil},
-		"one proxy is pushed to twice":       {typical().replaced("pilot_xds_pushes", first, func(v float64) float64 { return v + 1 }), nil, []string{"answers"}},
-		"one proxy gets nothing of a second": {typical().replaced("pilot_xds_pushes", second, func(v float64) float64 { return v - 1 }), nil, []string{"answers"}},
-		"istiod does not know the mesh":      {typical().replaced("pilot_services", first, func(float64) float64 { return 1 }), nil, []string{"services"}},
+		"a heap that keeps what was sent":   {typical().replaced(recording.LiveHeap, first, twice), nil, []string{"live-heap"}},
+		"a heap that a burst leaves larger": {typical().replaced(recording.LiveHeap, second, twice), nil, []string{"live-heap-again"}},
+		"twice the memory of the first":     {typical().replaced(recording.PeakMemory, first, twice), nil, []string{"ramp", "push"}},
+		"twice the memory of the second":    {typical().replaced(recording.PeakMemory, second, twice), nil, []string{"burst"}},
+		"half the memory of the second": {typical().replaced(recording.PeakMemory, second, func(v float64) float64 { return v / 2 }),
+			nil, []string{"burst"}},
+		"twice of one that is held back": {typical().replaced(recording.PeakMemory, second, twice),
+			func(p *Params) { p.Limit = 512 }, []string{"burst"}},
+		"half of one that is held back": {typical().replaced(recording.PeakMemory, second, func(v float64) float64 { return v / 2 }),
+			func(p *Params) { p.Limit = 512 }, nil},
+		"one proxy is pushed to twice": {typical().replaced("pilot_xds_pushes", first, func(v float64) float64 { return v + 1 }),
+			nil, []string{"answers"}},
+		"one proxy gets nothing of a second": {typical().replaced("pilot_xds_pushes", second, func(v float64) float64 { return v - 1 }),
+			nil, []string{"answers"}},
+		"istiod does not know the mesh": {typical().replaced("pilot_services", first, func(float64) float64 { return 1 }),
+			nil, []string{"services"}},
 		"one proxy is not back": {typical().without(func(f recording.Record) bool {
-			return f.Connection != nil && f.Connection.Event == recording.Connected && f.Connection.Replica == second && f.Connection.Proxy == "proxy-7"
+			return f.Connection != nil && f.Connection.Event == recording.Connected && f.Connection.Replica == second &&
+				f.Connection.Proxy == "proxy-7"
 		}), nil, []string{"connected-again"}},
 		"one proxy never connects": {typical().without(func(f recording.Record) bool {
 			return f.Connection != nil && f.Connection.Event != recording.ProxyStarted && f.Connection.Proxy == "proxy-7"
@@ -245,7 +253,8 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 			if v.Outcome != judge.Undecided {
 				t.Errorf("%s: %q", v.Outcome, v.Reasons)
 			}
-			if _, ok := Measure("run", memmodel.Load{Connections: proxies}, r.read(t)); ok && name != "no services" && name != "a cut script" {
+			if _, ok := Measure("run", memmodel.Load{Connections: proxies}, r.read(t)); ok && name != "no services" &&
+				name != "a cut script" {
 				t.Error("it is a measurement all the same")
 			}
 		})

@@ -59,7 +59,8 @@ func (Scenario) Needs(any) cluster.Capabilities {
 func (Scenario) Components(cluster.Capabilities) []string { return []string{scenario.Istiod} }
 
 func (Scenario) Defaults() any {
-	return &Params{Connections: 200, Endpoints: 2000, PerService: 10, Namespaces: 10, Scope: ScopeAll, Ramp: 10, RequestLimit: unlimitedRequestRate}
+	return &Params{Connections: 200, Endpoints: 2000, PerService: 10, Namespaces: 10, Scope: ScopeAll, Ramp: 10,
+		RequestLimit: unlimitedRequestRate}
 }
 
 func (Scenario) Check(params any, _ map[string]string) error {
@@ -117,7 +118,8 @@ func (Scenario) ExpectedDuration(params any) time.Duration {
 	p := params.(*Params)
 	l := p.load()
 	sent := time.Duration(l.Connections*l.Visible) * pushTime
-	return time.Duration(p.services())*writeTime + 2*connections.NominalStartTime + p.rampTime() + 2*sent + p.admission() + 4*quietPeriod + 3*sampleDelay
+	return time.Duration(p.services())*writeTime + 2*connections.NominalStartTime + p.rampTime() + 2*sent +
+		p.admission() + 4*quietPeriod + 3*sampleDelay
 }
 
 // admission returns how long istiod needs to admit all proxies at its request limit.

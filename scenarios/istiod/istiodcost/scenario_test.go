@@ -40,12 +40,17 @@ func TestLoadCountsVisibleEndpoints(t *testing.T) {
 		services int
 		want     memmodel.Load
 	}{
-		"all of it":                       {params(func(*Params) {}), 200, memmodel.Load{Connections: 200, Endpoints: 2000, Visible: 2000}},
-		"its own namespace":               {params(func(p *Params) { p.Scope = ScopeNamespace }), 200, memmodel.Load{Connections: 200, Endpoints: 2000, Visible: 200}},
-		"one service more in it":          {params(func(p *Params) { p.Scope, p.Endpoints = ScopeNamespace, 2005 }), 201, memmodel.Load{Connections: 200, Endpoints: 2005, Visible: 205}},
-		"nothing":                         {params(func(p *Params) { p.Scope, p.Endpoints = ScopeNamespace, 0 }), 0, memmodel.Load{Connections: 200}},
-		"fewer services than namespaces":  {params(func(p *Params) { p.Scope, p.Endpoints = ScopeNamespace, 50 }), 5, memmodel.Load{Connections: 200, Endpoints: 50, Visible: 10}},
-		"one service of all its endpoint": {params(func(p *Params) { p.PerService, p.Endpoints = 1000, 1000 }), 1, memmodel.Load{Connections: 200, Endpoints: 1000, Visible: 1000}},
+		"all of it": {params(func(*Params) {}), 200, memmodel.Load{Connections: 200, Endpoints: 2000, Visible: 2000}},
+		"its own namespace": {params(func(p *Params) { p.Scope = ScopeNamespace }), 200,
+			memmodel.Load{Connections: 200, Endpoints: 2000, Visible: 200}},
+		"one service more in it": {params(func(p *Params) {
+			p.Scope, p.Endpoints = ScopeNamespace, 2005
+		}), 201, memmodel.Load{Connections: 200, Endpoints: 2005, Visible: 205}},
+		"nothing": {params(func(p *Params) { p.Scope, p.Endpoints = ScopeNamespace, 0 }), 0, memmodel.Load{Connections: 200}},
+		"fewer services than namespaces": {params(func(p *Params) { p.Scope, p.Endpoints = ScopeNamespace, 50 }),
+			5, memmodel.Load{Connections: 200, Endpoints: 50, Visible: 10}},
+		"one service of all its endpoint": {params(func(p *Params) { p.PerService, p.Endpoints = 1000, 1000 }),
+			1, memmodel.Load{Connections: 200, Endpoints: 1000, Visible: 1000}},
 	} {
 		if got := c.p.load(); got != c.want || c.p.services() != c.services {
 			t.Errorf("%s: %+v with %d services, want %+v with %d", name, got, c.p.services(), c.want, c.services)
@@ -60,7 +65,8 @@ func TestTheMeshHasTheEndpointsOfTheLoad(t *testing.T) {
 	seen, visible := map[string]bool{}, 0
 	for i := range p.services() {
 		service, slice := p.service(i), p.slice(i)
-		if service.Name != slice.Labels["kubernetes.io/service-name"] || service.Namespace != slice.Namespace || len(service.Spec.Selector) > 0 {
+		if service.Name != slice.Labels["kubernetes.io/service-name"] || service.Namespace != slice.Namespace ||
+			len(service.Spec.Selector) > 0 {
 			t.Fatalf("service %s/%s and slice %s/%s", service.Namespace, service.Name, slice.Namespace, slice.Name)
 		}
 		for _, e := range slice.Endpoints {
@@ -130,7 +136,8 @@ func TestIsUnconstrained(t *testing.T) {
 func TestTheExpectedTimeGrowsWithTheLoad(t *testing.T) {
 	t.Parallel()
 	small, large := params(func(p *Params) { p.Connections = 50 }), params(func(p *Params) { p.Connections = 400; p.Endpoints = 8000 })
-	if a, b := (Scenario{}).ExpectedDuration(small), (Scenario{}).ExpectedDuration(large); a <= 0 || b < a+large.rampTime()-small.rampTime() {
+	if a, b := (Scenario{}).ExpectedDuration(small), (Scenario{}).ExpectedDuration(large); a <= 0 ||
+		b < a+large.rampTime()-small.rampTime() {
 		t.Errorf("%s and %s", a, b)
 	}
 	if !slices.Contains(Scenario{}.Needs(small), "processes") {

@@ -53,24 +53,29 @@ func definitions() []series.Definition {
 		raw := name + ".bytes"
 		out = append(out,
 			series.Definition{Name: raw, Unit: "B", Doc: doc, Sample: from},
-			series.Definition{Name: name, Unit: "MB", Doc: doc, Derive: &series.Derived{Inputs: []string{raw}, Value: func(in []float64) float64 { return in[0] / mega }}})
+			series.Definition{Name: name, Unit: "MB", Doc: doc,
+				Derive: &series.Derived{Inputs: []string{raw}, Value: func(in []float64) float64 { return in[0] / mega }}})
 	}
 	inMB(memoryName, "memory that is resident of the istiod that was sampled last", of(recording.ResidentMemory))
 	for _, replica := range []string{first, second} {
 		inMB(peakName(replica), "the most memory that was ever resident of "+replica, of(recording.PeakMemory, "replica", replica))
 		inMB(residentName(replica), "memory that is resident of "+replica, of(recording.ResidentMemory, "replica", replica))
 		out = append(out,
-			series.Definition{Name: cpuName(replica), Unit: "s", Doc: "CPU that " + replica + " has used", Sample: of("process_cpu_seconds_total", "replica", replica)},
-			series.Definition{Name: clustersName(replica), Unit: "answers", Doc: "answers with clusters that " + replica + " has sent", Sample: of("pilot_xds_pushes", "replica", replica, "type", "cds")})
+			series.Definition{Name: cpuName(replica), Unit: "s", Doc: "CPU that " + replica + " has used",
+				Sample: of("process_cpu_seconds_total", "replica", replica)},
+			series.Definition{Name: clustersName(replica), Unit: "answers", Doc: "answers with clusters that " + replica + " has sent",
+				Sample: of("pilot_xds_pushes", "replica", replica, "type", "cds")})
 		for _, typ := range sentOrder {
-			out = append(out, series.Definition{Name: sentName(replica, typ), Unit: "B", Doc: "configuration of " + typ + " that " + replica + " has sent",
+			out = append(out, series.Definition{Name: sentName(replica, typ), Unit: "B",
+				Doc:    "configuration of " + typ + " that " + replica + " has sent",
 				Sample: of("pilot_xds_config_size_bytes_sum", "replica", replica, "type", sentTypes[typ])})
 		}
 	}
 	for _, occasion := range []string{heapIdle, heapRamp, heapBurst} {
 		inMB(liveName(occasion), "what the heap holds once garbage is collected, "+occasion, of(recording.LiveHeap, "at", occasion))
 	}
-	return append(out, series.Definition{Name: servicesName, Unit: "services", Doc: "services that " + first + " knows", Sample: of("pilot_services", "replica", first)})
+	return append(out, series.Definition{Name: servicesName, Unit: "services", Doc: "services that " + first + " knows",
+		Sample: of("pilot_services", "replica", first)})
 }
 
 // sentOrder lists the xDS types in the order in which a proxy requests them.

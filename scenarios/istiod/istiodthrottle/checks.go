@@ -121,7 +121,8 @@ func (k claimBuilder) checkAdmissions(set *series.Set, in series.Interval) (judg
 	case len(at) < k.params.Connections:
 		return judge.Inconclusivef("%d connections were made, expected %d", len(at), k.params.Connections), nil
 	case float64(maximum) < low || float64(maximum) > high:
-		f.Status, f.Why = judge.Broken, fmt.Sprintf("%d proxies were admitted within %s, expected %.0f to %.0f: %.0f a second", maximum, k.span(), low, high, limit)
+		f.Status, f.Why = judge.Broken,
+			fmt.Sprintf("%d proxies were admitted within %s, expected %.0f to %.0f: %.0f a second", maximum, k.span(), low, high, limit)
 	}
 	return judge.ExcuseSlowHost(f, set, in), nil
 }
@@ -211,7 +212,8 @@ func (k claimBuilder) checkCapped(set *series.Set, in series.Interval) (judge.Fi
 		}
 		if maximum := account.MaxUsage(c.Span + k.sampleSkew()); c.Use > maximum {
 			f.Status, f.At = judge.Broken, &s[0].t
-			f.Why = fmt.Sprintf("%s of CPU time were used in %s, and the limit lets %s pass", c.Use.Round(time.Millisecond), rounded(c.Span), maximum.Round(time.Millisecond))
+			f.Why = fmt.Sprintf("%s of CPU time were used in %s, and the limit lets %s pass", c.Use.Round(time.Millisecond),
+				rounded(c.Span), maximum.Round(time.Millisecond))
 			break
 		}
 	}
@@ -226,10 +228,13 @@ func (k claimBuilder) checkThrottled(set *series.Set, in series.Interval) (judge
 	}
 	c := totalCount(rs)
 	low, high := account.MinThrottled(c), account.MaxThrottled(c)
-	f := judge.Finding{Status: judge.Held, Samples: len(rs), Observed: fmt.Sprintf("%d of %d (%.1f %%), %d to %d are possible", c.Throttled, c.Periods, percent(c.Throttled, c.Periods), low, high)}
+	f := judge.Finding{Status: judge.Held, Samples: len(rs),
+		Observed: fmt.Sprintf("%d of %d (%.1f %%), %d to %d are possible", c.Throttled, c.Periods,
+			percent(c.Throttled, c.Periods), low, high)}
 	if c.Throttled < low || c.Throttled > high {
 		f.Status = judge.Broken
-		f.Why = fmt.Sprintf("%d of %d periods were throttled, and with %s of CPU time used and %s lost there are %d to %d", c.Throttled, c.Periods, c.Use.Round(time.Millisecond), c.Lost.Round(time.Millisecond), low, high)
+		f.Why = fmt.Sprintf("%d of %d periods were throttled, and with %s of CPU time used and %s lost there are %d to %d",
+			c.Throttled, c.Periods, c.Use.Round(time.Millisecond), c.Lost.Round(time.Millisecond), low, high)
 	}
 	f.Detail, err = k.table(set, account)
 	return f, err

@@ -96,7 +96,8 @@ func readCPUSamples(set *series.Set, in series.Interval) (out []cpuSample, why s
 	}
 	for _, s := range states {
 		value := func(i int) float64 { return s.Points[i].Value.Num }
-		r := cpuSample{s.Points[0].T, cpumodel.CPUStats{Use: span(value(0)), Periods: int64(value(1)), Throttled: int64(value(2)), Lost: span(value(3))}}
+		r := cpuSample{s.Points[0].T,
+			cpumodel.CPUStats{Use: span(value(0)), Periods: int64(value(1)), Throttled: int64(value(2)), Lost: span(value(3))}}
 		if n := len(out); n > 0 {
 			if c := between(out[n-1], r); c.Use < 0 || c.Periods < 0 || c.Throttled < 0 || c.Lost < 0 {
 				return nil, "the kernel's counts went back: they are of several containers", nil
@@ -117,7 +118,8 @@ func span(seconds float64) time.Duration { return time.Duration(seconds * float6
 
 // between returns the counter increases from a to b.
 func between(a, b cpuSample) cpumodel.CPUStats {
-	return cpumodel.CPUStats{Span: b.t - a.t, Use: b.Use - a.Use, Lost: b.Lost - a.Lost, Periods: b.Periods - a.Periods, Throttled: b.Throttled - a.Throttled}
+	return cpumodel.CPUStats{Span: b.t - a.t, Use: b.Use - a.Use, Lost: b.Lost - a.Lost, Periods: b.Periods - a.Periods,
+		Throttled: b.Throttled - a.Throttled}
 }
 
 func totalCount(rs []cpuSample) cpumodel.CPUStats { return between(rs[0], rs[len(rs)-1]) }

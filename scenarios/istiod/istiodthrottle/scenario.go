@@ -88,10 +88,12 @@ const (
 func (Scenario) Check(params any, _ map[string]string) error {
 	p := params.(*Params)
 	if p.CPU < minCPU || p.CPU > maxCPU {
-		return scenario.NewFieldError("cpu", "%s is not between %s (with less, CPU time decides how fast istiod admits proxies) and %s", p.CPU, minCPU, maxCPU)
+		return scenario.NewFieldError("cpu", "%s is not between %s (with less, CPU time decides how fast istiod admits proxies) and %s",
+			p.CPU, minCPU, maxCPU)
 	}
 	if minimum := int(minSpan.Seconds() * p.admissionRate() / countedFraction); p.Connections < minimum {
-		return scenario.NewFieldError("connections", "%d are admitted too soon to tell at what rate: expected %d or more", p.Connections, minimum)
+		return scenario.NewFieldError("connections", "%d are admitted too soon to tell at what rate: expected %d or more",
+			p.Connections, minimum)
 	}
 	if p.Every.Std() < minEvery {
 		return scenario.NewFieldError("every", "%s is less than %s: istiod would push several changes at once", p.Every, minEvery)

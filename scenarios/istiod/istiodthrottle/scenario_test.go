@@ -287,7 +287,8 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 			return tp.facts
 		}, "capped"},
 		"when the proxies were admitted": {func(facts []recording.Record) []recording.Record {
-			return append(facts, recording.Record{T: int64(10 * time.Second), Late: &recording.LateTick{Sampler: recording.FleetSampler, ByNS: int64(time.Second)}})
+			return append(facts, recording.Record{T: int64(10 * time.Second),
+				Late: &recording.LateTick{Sampler: recording.FleetSampler, ByNS: int64(time.Second)}})
 		}, "admissions"},
 		"whether all were admitted": {func(facts []recording.Record) []recording.Record {
 			return slices.DeleteFunc(facts, func(f recording.Record) bool { return f.Connection != nil && f.Connection.Proxy == "p000" })

@@ -40,7 +40,8 @@ type stepData struct {
 
 // table returns the measurements of the quiet and push steps.
 func (k claimBuilder) table(set *series.Set, account cpumodel.Cgroup) (*judge.Table, error) {
-	t := &judge.Table{Title: fmt.Sprintf("what istiod used of its limit of %s on %d CPUs", account.Limit, account.CPUs), Head: []string{"what", StepQuiet, StepPush}}
+	t := &judge.Table{Title: fmt.Sprintf("what istiod used of its limit of %s on %d CPUs", account.Limit, account.CPUs),
+		Head: []string{"what", StepQuiet, StepPush}}
 	rows := append(useRows(), append(throttleRows(), k.pushRows()...)...)
 	for _, r := range rows {
 		t.Rows = append(t.Rows, []string{r.name})
@@ -80,7 +81,9 @@ func useRows() []row {
 	return []row{
 		{"seconds", plain(func(m *stepData) string { return fmt.Sprintf("%.1f", m.all.Span.Seconds()) })},
 		{"cores used, mean", plain(func(m *stepData) string { return fmt.Sprintf("%.3f", m.rate(m.all)) })},
-		{"of the limit, mean", plain(func(m *stepData) string { return fmt.Sprintf("%.0f %%", 100*m.rate(m.all)/m.account.Limit.Cores()) })},
+		{"of the limit, mean", plain(func(m *stepData) string {
+			return fmt.Sprintf("%.0f %%", 100*m.rate(m.all)/m.account.Limit.Cores())
+		})},
 		{"cores used, most in a second", plain(func(m *stepData) string { return m.peakRate(time.Second) })},
 		{"cores used, most in 100 ms", plain(func(m *stepData) string { return m.peakRate(cpumodel.Period - cpumodel.Tick) })},
 	}
@@ -105,13 +108,16 @@ func (m *stepData) peakRate(minimum time.Duration) string {
 
 func throttleRows() []row {
 	return []row{
-		{"periods counted in a second, of 10", plain(func(m *stepData) string { return fmt.Sprintf("%.1f", float64(m.all.Periods)/m.all.Span.Seconds()) })},
+		{"periods counted in a second, of 10", plain(func(m *stepData) string {
+			return fmt.Sprintf("%.1f", float64(m.all.Periods)/m.all.Span.Seconds())
+		})},
 		{"of those, throttled", plain(func(m *stepData) string { return fmt.Sprintf("%.1f %%", percent(m.all.Throttled, m.all.Periods)) })},
 		{"of all periods there were, throttled", plain(func(m *stepData) string {
 			return fmt.Sprintf("%.1f %%", 100*float64(m.all.Throttled)/(m.all.Span.Seconds()/cpumodel.Period.Seconds()))
 		})},
 		{"throttled, by use and time lost", plain(func(m *stepData) string {
-			return fmt.Sprintf("%.1f to %.1f %%", percent(m.account.MinThrottled(m.all), m.all.Periods), percent(m.account.MaxThrottled(m.all), m.all.Periods))
+			return fmt.Sprintf("%.1f to %.1f %%", percent(m.account.MinThrottled(m.all), m.all.Periods),
+				percent(m.account.MaxThrottled(m.all), m.all.Periods))
 		})},
 		{"time lost, in a second", plain(func(m *stepData) string {
 			return fmt.Sprintf("%.0f ms", 1000*m.all.Lost.Seconds()/m.all.Span.Seconds())
@@ -138,7 +144,8 @@ func (k claimBuilder) pushRows() []row {
 	return append(append([]row{{"pushes to all proxies", func(m *stepData) (string, error) {
 		_, n, err := convergence().quantile(m.set, m.in, 0.99)
 		return fmt.Sprintf("%.1f", n/float64(k.params.Connections)), err
-	}}}, of(convergence(), "from a push's begin until a proxy has it")...), of(listeners(), "making a proxy's listeners and sending them")...)
+	}}}, of(convergence(), "from a push's begin until a proxy has it")...),
+		of(listeners(), "making a proxy's listeners and sending them")...)
 }
 
 // tables returns the prediction's explanatory tables.
@@ -148,11 +155,14 @@ func (p *Params) tables() []judge.Table {
 
 // limitsTable shows istiod's derived settings for this CPU limit and for 600m, 1 and 2 cores.
 func (p *Params) limitsTable() judge.Table {
-	t := judge.Table{Title: "what a limit makes of istiod", Head: []string{"limits.cpu", "in 100 ms", "GOMAXPROCS by the chart", "by Go, if the chart did not", "PushThrottle", "streams a second"}}
+	t := judge.Table{Title: "what a limit makes of istiod",
+		Head: []string{"limits.cpu", "in 100 ms", "GOMAXPROCS by the chart", "by Go, if the chart did not",
+			"PushThrottle", "streams a second"}}
 	for _, l := range sorted(p.CPU, 600, cpumodel.Core, 2*cpumodel.Core) {
 		n := l.ChartProcs()
 		t.Rows = append(t.Rows, []string{
-			l.String(), l.Quota().String(), fmt.Sprint(n), fmt.Sprint(l.RuntimeProcs(maxCPUs)), fmt.Sprint(connmodel.PushThrottle(n)), fmt.Sprint(connmodel.RequestLimit(n)),
+			l.String(), l.Quota().String(), fmt.Sprint(n), fmt.Sprint(l.RuntimeProcs(maxCPUs)),
+			fmt.Sprint(connmodel.PushThrottle(n)), fmt.Sprint(connmodel.RequestLimit(n)),
 		})
 	}
 	return t
@@ -175,7 +185,8 @@ func (p *Params) burstsTable() judge.Table {
 		work *= time.Millisecond
 		b := p.CPU.Burst(work, n)
 		t.Rows = append(t.Rows, []string{
-			work.String(), fmt.Sprintf("%.2f cores", work.Seconds()), fmt.Sprintf("%.0f %%", 100*work.Seconds()/p.CPU.Cores()), b.Took.String(), fmt.Sprint(b.Throttled),
+			work.String(), fmt.Sprintf("%.2f cores", work.Seconds()), fmt.Sprintf("%.0f %%", 100*work.Seconds()/p.CPU.Cores()),
+			b.Took.String(), fmt.Sprint(b.Throttled),
 		})
 	}
 	return t

@@ -51,7 +51,8 @@ func (s ApplyScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	out.Model += ", autoscaler " + rules.Tag()
 	out.Notes = append(out.Notes, "the external metrics API is a stub: the script writes a load that needs all replicas")
 	out.Definitions = append(append(out.Definitions, autoscaling.Definitions(autoscaling.HeartbeatValue)...), series.Definition{
-		Name: OverloadGuard, Unit: "x", Doc: "load on each pod, in units of its fair share", Derive: &series.Derived{Inputs: []string{workload.Replicas}, Value: load},
+		Name: OverloadGuard, Unit: "x", Doc: "load on each pod, in units of its fair share",
+		Derive: &series.Derived{Inputs: []string{workload.Replicas}, Value: load},
 	})
 	out.Claims = append(out.Claims, judge.Claim{
 		ID: "replicas", Sentence: "spec.replicas takes exactly these values: the manifest's, and then one for each look of the autoscaler",
@@ -59,11 +60,15 @@ func (s ApplyScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 		Check: judge.Sequence{Of: workload.Replicas, Want: judge.Numbers(sizes...), Window: window},
 	})
 	out.Claims = append(out.Claims, d.FinalStateClaims(workload.V2, p.MaxReplicas, 2, window)...)
-	out.Claims = append(out.Claims, k.SteadyStateClaim(workload.Replicas, p.Quiet.Std(), series.Window{From: workload.StepQuiet, To: workload.StepQuiet}), d.SteadyStateClaim(p.Quiet.Std()))
+	out.Claims = append(out.Claims,
+		k.SteadyStateClaim(workload.Replicas, p.Quiet.Std(), series.Window{From: workload.StepQuiet, To: workload.StepQuiet}),
+		d.SteadyStateClaim(p.Quiet.Std()))
 	out.Guards = []judge.Guard{{
-		ID: OverloadGuard, Sentence: s.Guards()[OverloadGuard], Basis: []string{"maxReplicas / spec.replicas"}, Series: OverloadGuard, Window: window,
+		ID: OverloadGuard, Sentence: s.Guards()[OverloadGuard], Basis: []string{"maxReplicas / spec.replicas"},
+		Series: OverloadGuard, Window: window,
 		Limit: judge.LimitOf(in.Guards, OverloadGuard, defaultOverloadLimit), Expected: new(load([]float64{float64(slices.Min(sizes))})),
 	}}
-	out.Chart.Panels = slices.Insert(out.Chart.Panels, 0, judge.Panel{Title: "replicas", Unit: "pods", Lines: []judge.Line{{Series: workload.Replicas, Label: "spec.replicas"}}})
+	out.Chart.Panels = slices.Insert(out.Chart.Panels, 0,
+		judge.Panel{Title: "replicas", Unit: "pods", Lines: []judge.Line{{Series: workload.Replicas, Label: "spec.replicas"}}})
 	return out, nil
 }

@@ -61,16 +61,19 @@ func (s UpdateScenario) Check(params any, _ map[string]string) error {
 		return scenario.NewFieldError("strategy", "%q has no surge, expected %s", p.Strategy, workload.RollingUpdate)
 	}
 	if p.Replicas < p.MinReplicas || p.Replicas > p.MaxReplicas {
-		return scenario.NewFieldError("replicas", "%d is outside the autoscaler's bounds, expected %d to %d", p.Replicas, p.MinReplicas, p.MaxReplicas)
+		return scenario.NewFieldError("replicas", "%d is outside the autoscaler's bounds, expected %d to %d",
+			p.Replicas, p.MinReplicas, p.MaxReplicas)
 	}
 	if lower, _ := p.PodBounds(); lower == 0 {
 		return scenario.NewFieldError("maxUnavailable", "with no pod left there is no metric, expected at least one pod that stays")
 	}
 	if p.Startup.Std() < autoscaling.MaxSyncInterval {
-		return scenario.NewFieldError("startup", "%s may be over before the autoscaler looks, expected at least %s", p.Startup, autoscaling.MaxSyncInterval)
+		return scenario.NewFieldError("startup", "%s may be over before the autoscaler looks, expected at least %s",
+			p.Startup, autoscaling.MaxSyncInterval)
 	}
 	if d := s.ExpectedDuration(p); d > hpa.StabilizationWindow-time.Minute {
-		return scenario.NewFieldError("startup", "the run would take %s: after %s the autoscaler forgets what it proposed", d.Round(time.Second), hpa.StabilizationWindow)
+		return scenario.NewFieldError("startup", "the run would take %s: after %s the autoscaler forgets what it proposed",
+			d.Round(time.Second), hpa.StabilizationWindow)
 	}
 	return nil
 }
@@ -83,7 +86,8 @@ func (UpdateScenario) ExpectedDuration(params any) time.Duration {
 	p := params.(*UpdateParams)
 	each := p.Startup.Std() + time.Duration(p.MinReadySeconds)*time.Second + time.Second
 	sizes := p.sizes(newestRules)
-	return 10*time.Second + time.Duration(len(sizes.before))*autoscaling.SyncPeriod + time.Duration(p.batchCount(sizes.during.MaxSize()))*each + p.Quiet.Std()
+	return 10*time.Second + time.Duration(len(sizes.before))*autoscaling.SyncPeriod +
+		time.Duration(p.batchCount(sizes.during.MaxSize()))*each + p.Quiet.Std()
 }
 
 // batchCount returns how many successive batches of new pods the update needs.

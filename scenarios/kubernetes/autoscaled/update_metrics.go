@@ -91,7 +91,8 @@ func (m *podMetricsWriter) incrementHeartbeat(ctx context.Context, pods []*corev
 
 // object returns the PodMetrics object for a pod.
 func (m *podMetricsWriter) object(pod *corev1.Pod) *unstructured.Unstructured {
-	return autoscaling.NewPodMetrics(pod, m.st.Clock.Now(), map[string]any{memory: fmt.Sprintf("%dMi", m.usage), heartbeatResource: fmt.Sprint(m.heartbeat)})
+	return autoscaling.NewPodMetrics(pod, m.st.Clock.Now(),
+		map[string]any{memory: fmt.Sprintf("%dMi", m.usage), heartbeatResource: fmt.Sprint(m.heartbeat)})
 }
 
 // waitFor waits until the given number of pods have metrics.

@@ -37,7 +37,8 @@ func (UpdateScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*UpdateParams)
 	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(in.Versions))
 	s := p.sizes(rules)
-	k := updateClaimBuilder{UpdateParams: p, predictedSizes: s, ClaimBuilder: autoscaling.ClaimBuilder{Rules: rules}, deployment: workload.NewClaimBuilder(p.withReplicas(s.settled.Current), in, workload.V1, workload.V2)}
+	k := updateClaimBuilder{UpdateParams: p, predictedSizes: s, ClaimBuilder: autoscaling.ClaimBuilder{Rules: rules},
+		deployment: workload.NewClaimBuilder(p.withReplicas(s.settled.Current), in, workload.V1, workload.V2)}
 	trace, err := deployment.Simulate(k.deployment.Deployment.ModelSpec(), deployment.DeployVersion(workload.V2))
 	if err != nil {
 		return judge.Prediction{}, err
@@ -49,7 +50,9 @@ func (UpdateScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	out.Claims = append(out.Claims, k.replicaClaims()...)
 	out.Claims = append(out.Claims, k.livenessClaims()...)
 	out.Claims = append(out.Claims, k.podClaims()...)
-	out.Claims = append(out.Claims, k.SteadyStateClaim(workload.Replicas, p.Quiet.Std(), series.Window{From: workload.StepQuiet, To: workload.StepQuiet}), k.deployment.SteadyStateClaim(p.Quiet.Std()))
+	out.Claims = append(out.Claims,
+		k.SteadyStateClaim(workload.Replicas, p.Quiet.Std(), series.Window{From: workload.StepQuiet, To: workload.StepQuiet}),
+		k.deployment.SteadyStateClaim(p.Quiet.Std()))
 	out.Guards = k.guards(in.Guards)
 	out.Chart.Panels = append([]judge.Panel{{Title: "replicas", Unit: "pods", Lines: k.lines()}}, out.Chart.Panels...)
 	out.Tables = append(out.Tables, k.table(), k.deployment.TraceTable(trace))
@@ -64,7 +67,8 @@ func (k updateClaimBuilder) replicaClaims() []judge.Claim {
 		Basis: k.SourceRefs(hpa.RuleTolerance, hpa.RuleMultiple, hpa.RuleStabilized, hpa.RuleBounds),
 		Check: judge.Sequence{Of: workload.Replicas, Want: judge.Numbers(k.before...), Window: autoscale},
 	}}
-	why := k.SourceRefs(hpa.RuleBase, hpa.RuleReady, hpa.RuleTolerance, hpa.RuleMultiple, hpa.RuleDirection, hpa.RuleStabilized, hpa.RuleBounds)
+	why := k.SourceRefs(hpa.RuleBase, hpa.RuleReady, hpa.RuleTolerance, hpa.RuleMultiple, hpa.RuleDirection,
+		hpa.RuleStabilized, hpa.RuleBounds)
 	if k.during.IsConstant() {
 		size := float64(k.settled.Current)
 		return append(out,
@@ -72,7 +76,8 @@ func (k updateClaimBuilder) replicaClaims() []judge.Claim {
 				Check: judge.Sequence{Of: workload.Replicas, Want: judge.Numbers(k.settled.Current), Window: ClaimWindow}},
 			judge.Claim{ID: "desired", Sentence: "the autoscaler never wants another size", Basis: why,
 				Check: workload.FormattedCheck{
-					Check:  judge.Always{Cond: judge.Cond{Series: autoscaling.DesiredReplicas, Op: judge.Equal, Value: series.Number(size)}, Window: ClaimWindow},
+					Check: judge.Always{Cond: judge.Cond{Series: autoscaling.DesiredReplicas, Op: judge.Equal, Value: series.Number(size)},
+						Window: ClaimWindow},
 					Format: workload.FormatAlways(fmt.Sprintf("always %d", k.settled.Current), "%s"),
 				}},
 		)
@@ -81,9 +86,11 @@ func (k updateClaimBuilder) replicaClaims() []judge.Claim {
 		ID: "desired", Sentence: "the greatest size that the autoscaler wants", Basis: why, Check: k.peakCheck(autoscaling.DesiredReplicas),
 	})
 	return append(out, judge.Claim{
-		ID: "rescales", Sentence: "every change of spec.replicas is one that a sync makes, from pods that there were since the last one", Basis: why,
+		ID: "rescales", Sentence: "every change of spec.replicas is one that a sync makes, from pods that there were since the last one",
+		Basis: why,
 		Check: judge.StatePath{
-			Of: []string{workload.Replicas, RunningPods, PendingPods}, Rule: "only sizes of the model", MinTransitions: 1, Window: ClaimWindow,
+			Of: []string{workload.Replicas, RunningPods, PendingPods}, Rule: "only sizes of the model",
+			MinTransitions: 1, Window: ClaimWindow,
 			NewValidator: func() judge.StateValidator { return (&rescaleChecker{autoscaler: k.settled}).next },
 			Describe:     formatSizes,
 		},
@@ -101,7 +108,8 @@ func formatSizes(states [][]series.Value) string {
 
 // scaleUpClaim claims that the HPA mistakes the surge pods for load and scales up.
 func (k updateClaimBuilder) scaleUpClaim(why []string) judge.Claim {
-	c := judge.Claim{ID: "replicas", Sentence: "the update raises spec.replicas, though no pod uses more", Basis: why, Check: k.peakCheck(workload.Replicas)}
+	c := judge.Claim{ID: "replicas", Sentence: "the update raises spec.replicas, though no pod uses more",
+		Basis: why, Check: k.peakCheck(workload.Replicas)}
 	if k.isDeterministic() {
 		c.Check = judge.Sequence{Of: workload.Replicas, Want: judge.Numbers(k.during.Sizes...), Window: ClaimWindow}
 	}
@@ -109,14 +117,16 @@ func (k updateClaimBuilder) scaleUpClaim(why []string) judge.Claim {
 }
 
 func (k updateClaimBuilder) peakCheck(of string) judge.Bound {
-	return judge.Bound{Of: of, Extreme: judge.Highest, Low: float64(k.minPeak), High: float64(k.during.MaxSize()), Unit: "pods", Window: ClaimWindow}
+	return judge.Bound{Of: of, Extreme: judge.Highest, Low: float64(k.minPeak), High: float64(k.during.MaxSize()),
+		Unit: "pods", Window: ClaimWindow}
 }
 
 // livenessClaims claims that the HPA kept working throughout the update.
 func (k updateClaimBuilder) livenessClaims() []judge.Claim {
 	return []judge.Claim{
 		k.ScalingActiveClaim(ClaimWindow),
-		{ID: "reading", Sentence: "what it reads is constant", Basis: k.SourceRefs(hpa.RuleReady, hpa.RuleIgnored), Check: autoscaling.AlwaysEquals(AverageMemory, fmt.Sprintf("%dMi", usageMi(k.Usage)), ClaimWindow)},
+		{ID: "reading", Sentence: "what it reads is constant", Basis: k.SourceRefs(hpa.RuleReady, hpa.RuleIgnored),
+			Check: autoscaling.AlwaysEquals(AverageMemory, fmt.Sprintf("%dMi", usageMi(k.Usage)), ClaimWindow)},
 		k.MinSyncsClaim(k.minSyncs(), "it looks again and again while the update is under way", UpdateWindow),
 	}
 }
@@ -139,9 +149,12 @@ func (k updateClaimBuilder) podClaims() []judge.Claim {
 		return append(out, d.FinalStateClaims(workload.V2, k.during.MaxSize(), 2, ClaimWindow)...)
 	}
 	return append(out,
-		d.FinalValueClaim("final-revision", "the Deployment's revision at the end", workload.Revision, series.Text("2"), ClaimWindow, deployment.RuleRevision),
-		d.FinalValueClaim("final-progressing", "the condition Progressing at the end", workload.Progressing, series.Text("True/NewReplicaSetAvailable"), ClaimWindow, deployment.RuleComplete),
-		d.FinalValueClaim("final-v1", "the wanted size of v1 at the end", workload.DesiredReplicasOf(workload.V1), series.Number(0), ClaimWindow, deployment.RuleOld),
+		d.FinalValueClaim("final-revision", "the Deployment's revision at the end", workload.Revision,
+			series.Text("2"), ClaimWindow, deployment.RuleRevision),
+		d.FinalValueClaim("final-progressing", "the condition Progressing at the end", workload.Progressing,
+			series.Text("True/NewReplicaSetAvailable"), ClaimWindow, deployment.RuleComplete),
+		d.FinalValueClaim("final-v1", "the wanted size of v1 at the end", workload.DesiredReplicasOf(workload.V1),
+			series.Number(0), ClaimWindow, deployment.RuleOld),
 	)
 }
 
@@ -155,7 +168,8 @@ func (UpdateScenario) Guards() map[string]string {
 
 func (k updateClaimBuilder) guards(limits map[string]float64) []judge.Guard {
 	g := judge.Guard{
-		ID: ExcessGuard, Sentence: UpdateScenario{}.Guards()[ExcessGuard], Series: ExcessReplicas, Limit: limits[ExcessGuard], Window: ClaimWindow,
+		ID: ExcessGuard, Sentence: UpdateScenario{}.Guards()[ExcessGuard], Series: ExcessReplicas,
+		Limit: limits[ExcessGuard], Window: ClaimWindow,
 		Basis: k.SourceRefs(hpa.RuleMultiple),
 	}
 	if k.minPeak == k.during.MaxSize() {
@@ -171,7 +185,8 @@ func (k updateClaimBuilder) lines() []judge.Line {
 			replicas.Predicted = append(replicas.Predicted, float64(n))
 		}
 	}
-	return []judge.Line{replicas, {Series: autoscaling.DesiredReplicas, Label: "wanted by the autoscaler"}, {Series: RunningPods, Label: "pods that run"}}
+	return []judge.Line{replicas, {Series: autoscaling.DesiredReplicas, Label: "wanted by the autoscaler"},
+		{Series: RunningPods, Label: "pods that run"}}
 }
 
 // table shows the result of one HPA sync for each pod count that can occur during the update.
@@ -186,7 +201,8 @@ func (k updateClaimBuilder) table() judge.Table {
 		proposed, _ := k.Rules.Calculate(k.settled.Current, k.settled.Usage, hpa.Pods{Measured: n})
 		chosen := k.settled.Sync(hpa.Pods{Measured: n}).Current
 		row = append(row, fmt.Sprint(proposed), fmt.Sprint(chosen), "-")
-		if missing, err := k.Rules.Calculate(k.settled.Current, k.settled.Usage, hpa.Pods{Measured: n - 2, Missing: 2}); n > 2 && err == nil {
+		if missing, err := k.Rules.Calculate(k.settled.Current, k.settled.Usage, hpa.Pods{Measured: n - 2, Missing: 2}); n > 2 &&
+			err == nil {
 			row[len(row)-1] = fmt.Sprint(missing)
 		}
 		t.Rows = append(t.Rows, row)

@@ -67,7 +67,8 @@ func (p *UpdateParams) createHPA(ctx context.Context, w *workload.DeploymentScri
 	}
 	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(w.Driver.Versions))
 	rest := p.sizes(rules).settled.Current
-	if err := w.Driver.WaitFor(ctx, fmt.Sprintf("an autoscaler that wants %d pods", rest), autoscaling.HPAs, workload.SetupTimeout, autoscaling.IsStableAt(rest)); err != nil {
+	if err := w.Driver.WaitFor(ctx, fmt.Sprintf("an autoscaler that wants %d pods", rest), autoscaling.HPAs,
+		workload.SetupTimeout, autoscaling.IsStableAt(rest)); err != nil {
 		return err
 	}
 	if err := w.WaitComplete(ctx, workload.V1, workload.ControllerTimeout); err != nil {

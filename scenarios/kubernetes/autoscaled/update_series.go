@@ -22,7 +22,8 @@ const (
 
 func definitions(before int) []series.Definition {
 	return append(autoscaling.Definitions(average(heartbeatResource)),
-		autoscaling.DefineSeries(AverageMemory, "average memory of a pod as the autoscaler computed it", autoscaling.MetricValue(average(memory))),
+		autoscaling.DefineSeries(AverageMemory, "average memory of a pod as the autoscaler computed it",
+			autoscaling.MetricValue(average(memory))),
 		pods(RunningPods, "pods that run and are not being deleted", "Running"),
 		pods(PendingPods, "pods that do not run yet", "Pending"),
 		series.Definition{Name: ExcessReplicas, Unit: "pods", Doc: "replicas above those before the update", Derive: &series.Derived{

@@ -114,17 +114,21 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 			dropHPAEvents(tp, workload.StepUpdate, workload.StepQuiet)
 		}, []string{"syncs"}},
 		"it looks, and cannot read the metric": {atTarget, func(tp *enginetest.Recording) {
-			setHPAField(tp, []any{map[string]any{"type": "ScalingActive", "status": "False", "reason": "FailedGetResourceMetric"}}, "status", "conditions")
+			setHPAField(tp, []any{map[string]any{"type": "ScalingActive", "status": "False", "reason": "FailedGetResourceMetric"}},
+				"status", "conditions")
 		}, []string{"active"}},
 		"it never could": {atTarget, func(tp *enginetest.Recording) {
 			for i, f := range tp.Facts {
 				if f.Object != nil && f.Object.Resource == autoscaling.HPAs {
-					tp.Set(i, []any{map[string]any{"type": "ScalingActive", "status": "False", "reason": "FailedGetResourceMetric"}}, "status", "conditions")
+					tp.Set(i, []any{map[string]any{"type": "ScalingActive", "status": "False", "reason": "FailedGetResourceMetric"}},
+						"status", "conditions")
 				}
 			}
 		}, []string{"active"}},
 		"it reads something else": {atTarget, func(tp *enginetest.Recording) {
-			setHPAField(tp, []any{map[string]any{"resource": map[string]any{"name": "memory", "current": map[string]any{"averageValue": "80Mi"}}}}, "status", "currentMetrics")
+			setHPAField(tp, []any{map[string]any{"resource": map[string]any{"name": "memory",
+				"current": map[string]any{"averageValue": "80Mi"}}}},
+				"status", "currentMetrics")
 		}, []string{"reading", "syncs"}},
 		"the size changes after the end": {atTarget, func(tp *enginetest.Recording) {
 			at := tp.StepBegin(workload.StepQuiet)

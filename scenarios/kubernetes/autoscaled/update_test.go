@@ -53,7 +53,8 @@ func forEachCase(yield func(name, version string, p *autoscaled.UpdateParams)) {
 							p.Replicas, p.Usage, p.MaxReplicas, p.MaxSurge = replicas, usage, upper, surge
 						})
 						if check(p) == nil {
-							yield(fmt.Sprintf("%s: %d replicas, usage %d, most %d, surge %s", version, replicas, usage, upper, surge), version, p)
+							yield(fmt.Sprintf("%s: %d replicas, usage %d, most %d, surge %s", version, replicas, usage, upper, surge),
+								version, p)
 						}
 					}
 				}
@@ -139,8 +140,10 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 		"maxUnavailable: with no pod left there is no metric, expected at least one pod that stays": func(p *autoscaled.UpdateParams) { p.MaxUnavailable = deployment.Percent(100) },
 		"startup: 1s may be over before the autoscaler looks, expected at least 6s":                 func(p *autoscaled.UpdateParams) { p.Startup = scenario.Duration(time.Second) },
 		"quiet: 5s is too short, expected at least 10s":                                             func(p *autoscaled.UpdateParams) { p.Quiet = scenario.Duration(5 * time.Second) },
-		"startup: the run would take 10m29s: after 5m0s the autoscaler forgets what it proposed":    func(p *autoscaled.UpdateParams) { p.Startup = scenario.Duration(5 * time.Minute) },
-		"usage: 0 is too small, expected 1 to 1000":                                                 func(p *autoscaled.UpdateParams) { p.Usage = 0 },
+		"startup: the run would take 10m29s: after 5m0s the autoscaler forgets what it proposed": func(p *autoscaled.UpdateParams) {
+			p.Startup = scenario.Duration(5 * time.Minute)
+		},
+		"usage: 0 is too small, expected 1 to 1000": func(p *autoscaled.UpdateParams) { p.Usage = 0 },
 	} {
 		if err := check(params(change)); fmt.Sprint(err) != want {
 			t.Errorf("error %v, want %s", err, want)

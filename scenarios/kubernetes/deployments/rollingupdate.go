@@ -71,7 +71,8 @@ func (RollingUpdateScenario) Defaults() any {
 	return &RollingUpdateParams{
 		DeploymentParams: workload.DefaultDeployment(4),
 		Readiness:        ReadinessStartup, Startup: scenario.Duration(500 * time.Millisecond),
-		DuringUpdate: DuringUpdateNothing, Held: 1, ScaleTo: 8, Quiet: workload.DefaultQuietPeriod, ServingParams: workload.DefaultServing(),
+		DuringUpdate: DuringUpdateNothing, Held: 1, ScaleTo: 8, Quiet: workload.DefaultQuietPeriod,
+		ServingParams: workload.DefaultServing(),
 	}
 }
 
@@ -81,7 +82,8 @@ func (RollingUpdateScenario) Check(params any, _ map[string]string) error {
 		return err
 	}
 	if p.DuringUpdate != DuringUpdateNothing && p.Strategy == workload.Recreate {
-		return scenario.NewFieldError("meanwhile", "%q is not there for the strategy Recreate, which cannot be held half-way", p.DuringUpdate)
+		return scenario.NewFieldError("meanwhile", "%q is not there for the strategy Recreate, which cannot be held half-way",
+			p.DuringUpdate)
 	}
 	return nil
 }

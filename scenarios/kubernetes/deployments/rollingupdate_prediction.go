@@ -44,7 +44,8 @@ func (RollingUpdateScenario) Predict(in scenario.Input) (judge.Prediction, error
 	out.Claims = append(out.Claims, k.ScalingStepsClaim(UpdateWindow, min(1, p.Replicas)))
 	out.Claims = append(out.Claims, k.PodCountClaims(UpdateWindow)...)
 	if p.RevisionHistoryLimit >= len(p.versions()) { // otherwise the oldest ReplicaSets are cleaned up
-		out.Claims = append(out.Claims, k.RevisionClaims(UpdateWindow, map[string][]int{workload.V1: {1}, workload.V2: {0, 2}, workload.V3: {0, 3}})...)
+		out.Claims = append(out.Claims,
+			k.RevisionClaims(UpdateWindow, map[string][]int{workload.V1: {1}, workload.V2: {0, 2}, workload.V3: {0, 3}})...)
 	}
 	out.Claims = append(out.Claims, p.orderClaims(k)...)
 	out.Claims = append(out.Claims, p.heldSizeClaims(k)...)
@@ -75,7 +76,8 @@ func (p *RollingUpdateParams) versions() []string {
 func (p *RollingUpdateParams) moves() []deployment.DeploymentMove {
 	switch p.DuringUpdate {
 	case DuringUpdateScale:
-		return []deployment.DeploymentMove{deployment.DeployLimited(workload.V2, p.Held), deployment.ScaleTo(p.ScaleTo), deployment.Recover(workload.V2)}
+		return []deployment.DeploymentMove{deployment.DeployLimited(workload.V2, p.Held), deployment.ScaleTo(p.ScaleTo),
+			deployment.Recover(workload.V2)}
 	case DuringUpdateRollover:
 		return []deployment.DeploymentMove{deployment.DeployLimited(workload.V2, p.Held), deployment.DeployVersion(workload.V3)}
 	}
@@ -140,7 +142,8 @@ func (p *RollingUpdateParams) sizeClaimsAfter(k workload.ClaimBuilder, id, step 
 	var out []judge.Claim
 	for _, v := range []string{workload.V1, workload.V2} {
 		size := trace.Final().Version(v).Replicas
-		out = append(out, k.FinalValueClaim(id+"-"+v, fmt.Sprintf("%s wants this many pods when the update is %s at %d ready pods of v2", v, id, p.Held),
+		out = append(out, k.FinalValueClaim(id+"-"+v,
+			fmt.Sprintf("%s wants this many pods when the update is %s at %d ready pods of v2", v, id, p.Held),
 			workload.DesiredReplicasOf(v), series.Number(float64(size)), series.Window{From: step, To: step},
 			deployment.RuleNewSize, deployment.RuleOld, deployment.RuleProportional))
 	}

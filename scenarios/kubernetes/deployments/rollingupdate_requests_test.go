@@ -46,7 +46,8 @@ func TestRollingUpdateTamperedRequestsBreakClaims(t *testing.T) {
 			name := tp.Facts[readyPod(tp, "v1", 0)].Object.Name
 			for i := len(tp.Facts) - 1; i >= 0; i-- {
 				o := tp.Facts[i].Object
-				if o != nil && o.Name == name && tp.Matches(i, func(_ *recording.Object, v *series.View) bool { return v.Status.Phase == "Succeeded" }) {
+				if o != nil && o.Name == name &&
+					tp.Matches(i, func(_ *recording.Object, v *series.View) bool { return v.Status.Phase == "Succeeded" }) {
 					tp.Drop(i)
 				}
 			}
@@ -70,5 +71,6 @@ func TestRollingUpdateIsInconclusiveIfClientDies(t *testing.T) {
 
 func TestRollingUpdateKindRecordingsPass(t *testing.T) {
 	t.Parallel()
-	enginetest.AssertPass(t, "testdata/rolling-update/kind-four", "testdata/rolling-update/kind-four-preStop", "testdata/rolling-update/kind-Recreate")
+	enginetest.AssertPass(t, "testdata/rolling-update/kind-four", "testdata/rolling-update/kind-four-preStop",
+		"testdata/rolling-update/kind-Recreate")
 }

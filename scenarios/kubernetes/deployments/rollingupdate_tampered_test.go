@@ -107,7 +107,9 @@ func TestRollingUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 			tp.Insert(tp.StepBegin(workload.StepQuiet)-1, readyPod(tp, "v2", 0), func(o *recording.Object) { o.Change = recording.Deleted })
 		}, "pods-follow"},
 		"a pod too many is made": {"four", func(tp *enginetest.Recording) {
-			tp.Insert(tp.StepBegin(workload.StepQuiet)-1, readyPod(tp, "v2", 0), func(o *recording.Object) { o.Change, o.Name = recording.Added, "one-too-many" })
+			tp.Insert(tp.StepBegin(workload.StepQuiet)-1, readyPod(tp, "v2", 0), func(o *recording.Object) {
+				o.Change, o.Name = recording.Added, "one-too-many"
+			})
 		}, "pods-follow"},
 		"an old pod goes before its ReplicaSet wants fewer": {"rollover", func(tp *enginetest.Recording) {
 			tp.Insert(tp.StepBegin(workload.StepUpdate), readyPod(tp, "v1", 0), func(o *recording.Object) { o.Change = recording.Deleted })
@@ -129,13 +131,15 @@ func TestRollingUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 			tp.Facts = slices.Insert(tp.Facts, at+1, pod)
 		}, "no-pods"},
 		"a second ReplicaSet of v1 appears": {"four", func(tp *enginetest.Recording) {
-			tp.Insert(tp.StepBegin(workload.StepSettle), findReplicaSet(tp, "v1", 4, 0), func(o *recording.Object) { o.Change, o.Name = recording.Added, "twin" })
+			tp.Insert(tp.StepBegin(workload.StepSettle), findReplicaSet(tp, "v1", 4, 0),
+				func(o *recording.Object) { o.Change, o.Name = recording.Added, "twin" })
 		}, "one-set-v1"},
 		"the new ReplicaSet has an old number": {"four", func(tp *enginetest.Recording) {
 			for i, f := range tp.Facts {
-				if f.Object != nil && f.Object.Resource == workload.ReplicaSets && tp.Matches(i, func(_ *recording.Object, v *series.View) bool {
-					return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == "v2"
-				}) {
+				if f.Object != nil && f.Object.Resource == workload.ReplicaSets &&
+					tp.Matches(i, func(_ *recording.Object, v *series.View) bool {
+						return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == "v2"
+					}) {
 					tp.Set(i, "1", "metadata", "annotations", "deployment.kubernetes.io/revision")
 				}
 			}
@@ -160,7 +164,9 @@ func TestRollingUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 
 func TestRollingUpdateRecordingsPass(t *testing.T) {
 	t.Parallel()
-	enginetest.AssertPass(t, "testdata/rolling-update/none", "testdata/rolling-update/two", "testdata/rolling-update/four", "testdata/rolling-update/scaled-up", "testdata/rolling-update/rollover", "testdata/rolling-update/recreate", "testdata/rolling-update/lingering")
+	enginetest.AssertPass(t, "testdata/rolling-update/none", "testdata/rolling-update/two", "testdata/rolling-update/four",
+		"testdata/rolling-update/scaled-up", "testdata/rolling-update/rollover", "testdata/rolling-update/recreate",
+		"testdata/rolling-update/lingering")
 }
 
 // A controller that fails the liveness check may have been dead throughout the quiet period, so the

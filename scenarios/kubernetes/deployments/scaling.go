@@ -57,7 +57,8 @@ func (ScalingScenario) Check(params any, _ map[string]string) error {
 	before := p.Replicas
 	for i, n := range p.Sizes {
 		if n < 0 || n > workload.MaxReplicas {
-			return scenario.NewFieldError(fmt.Sprintf("sizes[%d]", i), "%d is no number of replicas, expected 0 to %d", n, workload.MaxReplicas)
+			return scenario.NewFieldError(fmt.Sprintf("sizes[%d]", i), "%d is no number of replicas, expected 0 to %d",
+				n, workload.MaxReplicas)
 		}
 		if n == before {
 			return scenario.NewFieldError(fmt.Sprintf("sizes[%d]", i), "%d is the size that the Deployment has already", n)

@@ -47,7 +47,8 @@ func (SingleReplicaRestartScenario) Guards() map[string]string {
 func (SingleReplicaRestartScenario) Components(cluster.Capabilities) []string { return nil }
 
 func (SingleReplicaRestartScenario) Defaults() any {
-	return &SingleReplicaRestartParams{DeploymentParams: workload.DefaultDeployment(1), Startup: scenario.Duration(2 * time.Second), Quiet: workload.DefaultQuietPeriod, ServingParams: workload.DefaultServing()}
+	return &SingleReplicaRestartParams{DeploymentParams: workload.DefaultDeployment(1),
+		Startup: scenario.Duration(2 * time.Second), Quiet: workload.DefaultQuietPeriod, ServingParams: workload.DefaultServing()}
 }
 
 // flapTime is how long a flapping pod stays ready, and then how long it stays unready.
@@ -59,7 +60,9 @@ func (SingleReplicaRestartScenario) Check(params any, _ map[string]string) error
 		return scenario.NewFieldError("replicas", "%d is not one replica: the scenario rolling-update takes any number", p.Replicas)
 	}
 	if p.Flap && p.MinReadySeconds < 3 {
-		return scenario.NewFieldError("flap", "a flap needs minReadySeconds of at least 3, not %d: the pod is ready for %s before it loses its readiness, and timestamps have whole seconds", p.MinReadySeconds, flapTime)
+		return scenario.NewFieldError("flap",
+			"a flap needs minReadySeconds of at least 3, not %d: the pod is ready for %s before it loses its readiness, and timestamps have whole seconds",
+			p.MinReadySeconds, flapTime)
 	}
 	if err := p.ServingParams.Check(p.DeploymentParams); err != nil {
 		return err

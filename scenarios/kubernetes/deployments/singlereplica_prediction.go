@@ -46,8 +46,10 @@ func (SingleReplicaRestartScenario) Predict(in scenario.Input) (judge.Prediction
 	}
 	if p.Budget {
 		out.Definitions = append(out.Definitions, workload.PDBDefinitions()...)
-		out.Claims = append(out.Claims, k.FinalValueClaim("budget", "the budget allows no disruption at the end, and stood in nobody's way: it binds evictions, not the Deployment",
-			workload.DisruptionsAllowed, series.Number(0), UpdateWindow, deployment.RuleOld))
+		out.Claims = append(out.Claims,
+			k.FinalValueClaim("budget",
+				"the budget allows no disruption at the end, and stood in nobody's way: it binds evictions, not the Deployment",
+				workload.DisruptionsAllowed, series.Number(0), UpdateWindow, deployment.RuleOld))
 	}
 	out.Claims = append(out.Claims, k.FinalStateClaims(workload.V2, 1, 2, UpdateWindow)...)
 	out.Claims = append(out.Claims, k.SteadyStateClaim(p.Quiet.Std()))
@@ -114,7 +116,8 @@ func (p *SingleReplicaRestartParams) flappingClaims(k workload.ClaimBuilder) []j
 	bounds := k.Rules.AvailableBounds(p.MinReadySeconds)
 	flap := series.Window{From: StepFlap, To: StepFlap}
 	return []judge.Claim{
-		k.AlwaysZeroClaim("flap-available", "a pod whose readiness flaps does not become available", workload.AvailableOf(workload.V2), flap, deployment.RuleAvailable),
+		k.AlwaysZeroClaim("flap-available", "a pod whose readiness flaps does not become available",
+			workload.AvailableOf(workload.V2), flap, deployment.RuleAvailable),
 		k.DelayClaim("steady-available", "the pod is available minReadySeconds after it became ready for good",
 			workload.ReadyOf(workload.V2), workload.AvailableOf(workload.V2), bounds.NotBefore, bounds.By+workload.MaxReactionTime,
 			series.Window{From: StepStaysReady, To: workload.StepSettle}, deployment.RuleAvailable),

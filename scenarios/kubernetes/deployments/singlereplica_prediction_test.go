@@ -35,7 +35,8 @@ func TestPredictedPeakErrorRate(t *testing.T) {
 		"Recreate: all of a second":           {`{"strategy":"Recreate","preStop":"3s"}`, &all},
 		"pods that refuse some by themselves": {`{"preStop":"3s","concurrency":1}`, nil},
 	} {
-		p, err := deployments.SingleReplicaRestartScenario{}.Predict(scenario.Input{Params: with(t, c.params), Capabilities: cluster.CapabilitiesOf(cluster.Kind)})
+		p, err := deployments.SingleReplicaRestartScenario{}.Predict(scenario.Input{Params: with(t, c.params),
+			Capabilities: cluster.CapabilitiesOf(cluster.Kind)})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -54,7 +54,8 @@ func turnIntoSuccesses(tp *enginetest.Recording, intervals []int, version string
 func dropSucceededEvents(tp *enginetest.Recording) {
 	for i := len(tp.Facts) - 1; i >= 0; i-- {
 		o := tp.Facts[i].Object
-		if o != nil && o.Resource == workload.Pods && o.Change == recording.Modified && tp.Matches(i, of("v1", func(v *series.View) bool { return v.Status.Phase == "Succeeded" })) {
+		if o != nil && o.Resource == workload.Pods && o.Change == recording.Modified &&
+			tp.Matches(i, of("v1", func(v *series.View) bool { return v.Status.Phase == "Succeeded" })) {
 			tp.Drop(i)
 		}
 	}
@@ -123,5 +124,7 @@ func TestSingleReplicaIsInconclusiveIfClientDies(t *testing.T) {
 
 func TestSingleReplicaKindRecordingsPass(t *testing.T) {
 	t.Parallel()
-	enginetest.AssertPass(t, "testdata/single-replica-restart/kind-drain", "testdata/single-replica-restart/kind-preStop", "testdata/single-replica-restart/kind-exit-and-no-surge", "testdata/single-replica-restart/kind-preStop-and-no-surge", "testdata/single-replica-restart/kind-Recreate-and-lingering")
+	enginetest.AssertPass(t, "testdata/single-replica-restart/kind-drain", "testdata/single-replica-restart/kind-preStop",
+		"testdata/single-replica-restart/kind-exit-and-no-surge", "testdata/single-replica-restart/kind-preStop-and-no-surge",
+		"testdata/single-replica-restart/kind-Recreate-and-lingering")
 }

@@ -33,18 +33,22 @@ func TestSingleReplicaTamperedRecordingsBreakClaims(t *testing.T) {
 		claim     string
 	}{
 		"the old pod is removed early": {"defaults", func(tp *enginetest.Recording) {
-			i := tp.Insert(tp.StepBegin(workload.StepSettle), tp.Find(workload.Pods, 0, of("v1", ready)), func(o *recording.Object) { o.Change = recording.Modified })
+			i := tp.Insert(tp.StepBegin(workload.StepSettle), tp.Find(workload.Pods, 0, of("v1", ready)),
+				func(o *recording.Object) { o.Change = recording.Modified })
 			tp.Set(i, "2026-01-01T00:00:00Z", "metadata", "deletionTimestamp")
 		}, "old-goes-last"},
 		"the old pod is gone before the new one is ready": {"defaults", func(tp *enginetest.Recording) {
-			tp.Insert(tp.StepBegin(workload.StepSettle), tp.Find(workload.Pods, 0, of("v1", ready)), func(o *recording.Object) { o.Change = recording.Deleted })
+			tp.Insert(tp.StepBegin(workload.StepSettle), tp.Find(workload.Pods, 0, of("v1", ready)),
+				func(o *recording.Object) { o.Change = recording.Deleted })
 		}, "floor-pods"},
 		"two new pods are wanted": {"defaults", func(tp *enginetest.Recording) {
-			tp.Set(tp.Find(workload.ReplicaSets, 0, of("v2", func(v *series.View) bool { return *v.Spec.Replicas == 1 })), 2, "spec", "replicas")
+			tp.Set(tp.Find(workload.ReplicaSets, 0, of("v2", func(v *series.View) bool { return *v.Spec.Replicas == 1 })),
+				2, "spec", "replicas")
 		}, "ceiling"},
 		"the old ReplicaSet is scaled down first": {"defaults", func(tp *enginetest.Recording) {
 			at := tp.Find(workload.ReplicaSets, 0, of("v2", func(v *series.View) bool { return true }))
-			tp.Insert(at, tp.Find(workload.ReplicaSets, 0, of("v1", func(v *series.View) bool { return *v.Spec.Replicas == 0 })), func(*recording.Object) {})
+			tp.Insert(at, tp.Find(workload.ReplicaSets, 0, of("v1", func(v *series.View) bool { return *v.Spec.Replicas == 0 })),
+				func(*recording.Object) {})
 		}, "moves"},
 		"the outage is over too soon": {"no-surge", func(tp *enginetest.Recording) {
 			i := tp.Find(workload.Pods, 0, of("v2", func(*series.View) bool { return true }))
@@ -91,5 +95,7 @@ func TestSingleReplicaTamperedRecordingsBreakClaims(t *testing.T) {
 
 func TestSingleReplicaRecordingsPass(t *testing.T) {
 	t.Parallel()
-	enginetest.AssertPass(t, "testdata/single-replica-restart/defaults", "testdata/single-replica-restart/no-surge", "testdata/single-replica-restart/flapping", "testdata/single-replica-restart/Recreate-and-lingering", "testdata/single-replica-restart/a-budget-beside-it")
+	enginetest.AssertPass(t, "testdata/single-replica-restart/defaults", "testdata/single-replica-restart/no-surge",
+		"testdata/single-replica-restart/flapping", "testdata/single-replica-restart/Recreate-and-lingering",
+		"testdata/single-replica-restart/a-budget-beside-it")
 }

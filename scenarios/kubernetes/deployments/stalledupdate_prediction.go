@@ -73,8 +73,10 @@ func (p *StalledUpdateParams) deadlineClaims(k workload.ClaimBuilder, stalled de
 	}
 	window := series.Window{From: workload.StepUpdate, To: StepDeadline}
 	return []judge.Claim{{
-		ID: "deadline", Sentence: fmt.Sprintf("Progressing is False %d s after the last progress, and not before", p.ProgressDeadlineSeconds),
-		Basis: append(k.SourceRefs(deployment.RuleTimedOut, deployment.RuleProgressing, deployment.RuleRequeue), "timestamps of whole seconds, and what the control loops need"),
+		ID: "deadline", Sentence: fmt.Sprintf("Progressing is False %d s after the last progress, and not before",
+			p.ProgressDeadlineSeconds),
+		Basis: append(k.SourceRefs(deployment.RuleTimedOut, deployment.RuleProgressing, deployment.RuleRequeue),
+			"timestamps of whole seconds, and what the control loops need"),
 		Check: judge.Within{
 			From: lastWrite(stalled),
 			To:   judge.Cond{Series: workload.Progressing, Op: judge.Equal, Value: series.Text(deadlineExceeded)},

@@ -30,7 +30,9 @@ func (s StalledUpdateScenario) Script(ctx context.Context, params any, st *drive
 		}),
 		w.Step(StepStall, func(ctx context.Context) error { return w.WaitIdle(ctx, limit) }),
 		w.Step(StepDeadline, func(ctx context.Context) error {
-			return st.WaitFor(ctx, "Progressing False", workload.Deployments, limit, func(v *series.View) bool { return v.HasCondition("Progressing", "False") })
+			return st.WaitFor(ctx, "Progressing False", workload.Deployments, limit, func(v *series.View) bool {
+				return v.HasCondition("Progressing", "False")
+			})
 		}),
 		w.Step(StepNoRollback, func(ctx context.Context) error { return st.WaitQuietPeriod(ctx, p.NoRollback.Std()) }),
 		w.Step(StepUndo, func(ctx context.Context) error {

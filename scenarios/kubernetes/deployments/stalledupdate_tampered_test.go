@@ -28,7 +28,8 @@ func TestStalledUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 		claim string
 	}{
 		"one more old pod is given up": {func(tp *enginetest.Recording) {
-			i := tp.Insert(tp.Find(workload.ReplicaSets, 0, size("v1", 8)), tp.Find(workload.ReplicaSets, 0, size("v1", 8)), func(*recording.Object) {})
+			i := tp.Insert(tp.Find(workload.ReplicaSets, 0, size("v1", 8)), tp.Find(workload.ReplicaSets, 0, size("v1", 8)),
+				func(*recording.Object) {})
 			tp.Set(i, 7, "spec", "replicas")
 		}, "moves"},
 		"the stall is elsewhere": {func(tp *enginetest.Recording) {
@@ -49,9 +50,10 @@ func TestStalledUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 		}, "no-rollback"},
 		"a revision number is used twice": {func(tp *enginetest.Recording) {
 			for i := tp.StepBegin(deployments.StepUndo); i < len(tp.Facts); i++ {
-				if f := tp.Facts[i]; f.Object != nil && f.Object.Resource == workload.ReplicaSets && tp.Matches(i, func(_ *recording.Object, v *series.View) bool {
-					return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == "v1"
-				}) {
+				if f := tp.Facts[i]; f.Object != nil && f.Object.Resource == workload.ReplicaSets &&
+					tp.Matches(i, func(_ *recording.Object, v *series.View) bool {
+						return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == "v1"
+					}) {
 					tp.Set(i, "2", "metadata", "annotations", "deployment.kubernetes.io/revision")
 				}
 			}

@@ -30,9 +30,11 @@ func (k claimBuilder) guards(limits map[string]float64) []judge.Guard {
 			Limit: limits[id], Expected: expected, Window: window,
 		}
 	}
-	out := []judge.Guard{guard(workload.OutageGuard, workload.OutageGuard, k.expectedOutage(), ClaimWindow, append(k.responseSourceRefs(), k.countBasis(disruption.RuleActive)...))}
+	out := []judge.Guard{guard(workload.OutageGuard, workload.OutageGuard, k.expectedOutage(), ClaimWindow,
+		append(k.responseSourceRefs(), k.countBasis(disruption.RuleActive)...))}
 	if k.drains() {
-		out = append(out, guard(PodsLeftGuard, PodsOnDrainedNode, new(float64(k.podsLeft())), series.Window{From: workload.StepQuiet, To: workload.StepQuiet}, k.responseSourceRefs()))
+		out = append(out, guard(PodsLeftGuard, PodsOnDrainedNode, new(float64(k.podsLeft())),
+			series.Window{From: workload.StepQuiet, To: workload.StepQuiet}, k.responseSourceRefs()))
 	}
 	return out
 }

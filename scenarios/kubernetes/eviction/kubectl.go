@@ -90,14 +90,17 @@ func (k claimBuilder) parallelEvictionClaims() []judge.Claim {
 		}
 	}
 	out := []judge.Claim{{
-		ID: "grants", Sentence: "so many evictions are granted, all pods being asked for at once and the refused ones again", Basis: k.responseSourceRefs(),
+		ID: "grants", Sentence: "so many evictions are granted, all pods being asked for at once and the refused ones again",
+		Basis: k.responseSourceRefs(),
 		Check: judge.Count{Of: Granted, Min: granted(k.trace), Max: granted(k.trace), LivenessSeries: StatusCodes, Window: EvictionWindow},
 	}}
 	if refused > 0 {
 		out = append(out, judge.Claim{
-			ID: "refusals", Sentence: "at first at least so many are refused, which is what the budget cannot pay for; at most each pod once in an interval", Basis: k.responseSourceRefs(),
+			ID: "refusals", Sentence: "at first at least so many are refused, which is what the budget cannot pay for; at most each pod once in an interval",
+			Basis: k.responseSourceRefs(),
 			Check: workload.FormattedCheck{
-				Check: refusalCountCheck{judge.Count{Of: Refused, Min: refused, Max: k.maxRefusals(), LivenessSeries: StatusCodes, Window: EvictionWindow}, k.Replicas},
+				Check: refusalCountCheck{judge.Count{Of: Refused, Min: refused, Max: k.maxRefusals(),
+					LivenessSeries: StatusCodes, Window: EvictionWindow}, k.Replicas},
 				Format: func(value string) string { // omit the maximum, which only reflects the timeout
 					if lower, _, ok := strings.Cut(value, " to "); ok {
 						return "at least " + lower
@@ -110,15 +113,17 @@ func (k claimBuilder) parallelEvictionClaims() []judge.Claim {
 	if k.Budget != NoPDB {
 		upper := slices.Max(k.trace.Sequence(allowed))
 		out = append(out, judge.Claim{
-			ID: "allowed", Sentence: "disruptionsAllowed stays between nothing and what all ready pods give", Basis: append(k.apiBasis(disruption.RuleCharge), k.countBasis(disruption.RuleAllowed)...),
-			Check: judge.StatePath{Of: []string{workload.DisruptionsAllowed}, Rule: formatRange(0, upper), Describe: formatObservedRange, Window: ClaimWindow, NewValidator: func() judge.StateValidator {
-				return func(state []series.Value) error {
-					if n := state[0].Num; n < 0 || n > float64(upper) {
-						return fmt.Errorf("disruptionsAllowed was %.6g", n)
+			ID: "allowed", Sentence: "disruptionsAllowed stays between nothing and what all ready pods give",
+			Basis: append(k.apiBasis(disruption.RuleCharge), k.countBasis(disruption.RuleAllowed)...),
+			Check: judge.StatePath{Of: []string{workload.DisruptionsAllowed}, Rule: formatRange(0, upper),
+				Describe: formatObservedRange, Window: ClaimWindow, NewValidator: func() judge.StateValidator {
+					return func(state []series.Value) error {
+						if n := state[0].Num; n < 0 || n > float64(upper) {
+							return fmt.Errorf("disruptionsAllowed was %.6g", n)
+						}
+						return nil
 					}
-					return nil
-				}
-			}},
+				}},
 		})
 	}
 	return out
@@ -173,7 +178,8 @@ func (u refusalCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 	if len(refusals)+paid < u.Min {
 		return f, nil
 	}
-	return judge.Inconclusivef("%s, and %d new pods were ready before %d answers were there: the machine was too slow to tell", f.Why, paid, u.pods), nil
+	return judge.Inconclusivef("%s, and %d new pods were ready before %d answers were there: the machine was too slow to tell",
+		f.Why, paid, u.pods), nil
 }
 
 // maxRefusals returns the number of refusals if every pod is retried at each interval until the
@@ -187,15 +193,17 @@ func (k claimBuilder) maxRefusals() int {
 func (k claimBuilder) causeClaim() judge.Claim {
 	possible := k.possibleCauses()
 	return judge.Claim{
-		ID: "cause", Sentence: "the refusals give no reason but those of a status before and after the controller's look at a grant", Basis: k.apiBasis(disruption.RuleCause),
-		Check: refusalCauseCheck{judge.StatePath{Of: []string{RefusalCause}, Rule: formatReasons(possible), Window: EvictionWindow, NewValidator: func() judge.StateValidator {
-			return func(state []series.Value) error {
-				if !slices.Contains(possible, state[0].Text) {
-					return fmt.Errorf("the reason %q", state[0].Text)
+		ID: "cause", Sentence: "the refusals give no reason but those of a status before and after the controller's look at a grant",
+		Basis: k.apiBasis(disruption.RuleCause),
+		Check: refusalCauseCheck{judge.StatePath{Of: []string{RefusalCause}, Rule: formatReasons(possible),
+			Window: EvictionWindow, NewValidator: func() judge.StateValidator {
+				return func(state []series.Value) error {
+					if !slices.Contains(possible, state[0].Text) {
+						return fmt.Errorf("the reason %q", state[0].Text)
+					}
+					return nil
 				}
-				return nil
-			}
-		}}},
+			}}},
 	}
 }
 

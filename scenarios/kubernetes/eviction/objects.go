@@ -50,7 +50,8 @@ func (p *Params) deployment(namespace string) (*appsv1.Deployment, error) {
 	if err == nil && p.drains() {
 		pod := &d.Spec.Template.Spec
 		pod.NodeSelector = map[string]string{runLabel: runID(namespace)}
-		pod.Tolerations = []corev1.Toleration{{Key: runLabel, Operator: corev1.TolerationOpEqual, Value: runID(namespace), Effect: corev1.TaintEffectNoSchedule}}
+		pod.Tolerations = []corev1.Toleration{{Key: runLabel, Operator: corev1.TolerationOpEqual,
+			Value: runID(namespace), Effect: corev1.TaintEffectNoSchedule}}
 	}
 	return d, err
 }

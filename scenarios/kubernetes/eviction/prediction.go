@@ -78,7 +78,8 @@ const orderingNote = "each asked for when the wanted pods ran and the budget's s
 // responseClaims claims the status codes of the evictions and the reasons for refusals.
 func (k claimBuilder) responseClaims() []judge.Claim {
 	out := []judge.Claim{{
-		ID: "answers", Sentence: "the evictions are answered exactly so, " + orderingNote + k.foreverSuffix(), Basis: k.responseSourceRefs(),
+		ID: "answers", Sentence: "the evictions are answered exactly so, " + orderingNote + k.foreverSuffix(),
+		Basis: k.responseSourceRefs(),
 		Check: judge.Sequence{Of: StatusCodes, Want: judge.Numbers(k.trace.Codes()...), Window: EvictionWindow},
 	}}
 	if why := k.reasons(); len(why) > 0 {
@@ -90,7 +91,8 @@ func (k claimBuilder) responseClaims() []judge.Claim {
 	if k.Budgets > 1 {
 		out = append(out, judge.Claim{
 			ID: "http", Sentence: "no response says 201, as the handler of creations writes under a Status: what is no success becomes an error, which clients see",
-			Basis: append(k.apiBasis(disruption.RuleMany), "k8s.io/apiserver/pkg/endpoints/handlers/finisher/finisher.go:61 (v0.37.2, v0.34.2)"),
+			Basis: append(k.apiBasis(disruption.RuleMany),
+				"k8s.io/apiserver/pkg/endpoints/handlers/finisher/finisher.go:61 (v0.37.2, v0.34.2)"),
 			Check: judge.Sequence{Of: HTTPCodes, Want: judge.Numbers(k.trace.Codes()...), Window: EvictionWindow},
 		})
 	}
@@ -184,10 +186,12 @@ func (k claimBuilder) pdbStatusClaims() []judge.Claim {
 	out := []judge.Claim{
 		k.sequence("allowed", "disruptionsAllowed: the API server takes one for each grant that the budget pays for, the controller gives it back for a ready pod",
 			workload.DisruptionsAllowed, allowed, append(k.apiBasis(disruption.RuleCharge), k.countBasis(disruption.RuleAllowed)...)),
-		k.sequence("healthy", "currentHealthy follows the ready pods, one by one", workload.CurrentHealthy, healthy, k.countBasis(disruption.RuleHealthy, disruption.RuleDisrupted)),
+		k.sequence("healthy", "currentHealthy follows the ready pods, one by one", workload.CurrentHealthy,
+			healthy, k.countBasis(disruption.RuleHealthy, disruption.RuleDisrupted)),
 	}
 	if k.isDesiredHealthyConstant() {
-		out = append(out, k.sequence("desired", "desiredHealthy does not move: it comes of spec.replicas, or is the number itself", DesiredHealthy, desired, k.countBasis(disruption.RuleExpected)))
+		out = append(out, k.sequence("desired", "desiredHealthy does not move: it comes of spec.replicas, or is the number itself",
+			DesiredHealthy, desired, k.countBasis(disruption.RuleExpected)))
 	}
 	return out
 }
@@ -210,19 +214,23 @@ func (k claimBuilder) podClaims() []judge.Claim {
 		{
 			ID: "no-surge", Sentence: "nothing surges, whatever was refused: a new pod is made only when another one is being deleted, though before that is gone",
 			Basis: k.countBasis(disruption.RuleActive),
-			Check: judge.Bound{Of: workload.NonTerminating, Extreme: judge.Highest, Low: float64(k.Replicas), High: float64(k.Replicas), Unit: "pods", Window: ClaimWindow},
+			Check: judge.Bound{Of: workload.NonTerminating, Extreme: judge.Highest, Low: float64(k.Replicas),
+				High: float64(k.Replicas), Unit: "pods", Window: ClaimWindow},
 		},
 		{
-			ID: "size", Sentence: "the ReplicaSet's wanted size does not move: an eviction is no business of the Deployment controller", Basis: deleting,
+			ID: "size", Sentence: "the ReplicaSet's wanted size does not move: an eviction is no business of the Deployment controller",
+			Basis: deleting,
 			Check: judge.Sequence{Of: workload.TotalDesired, Want: judge.Numbers(k.Replicas), Window: ClaimWindow},
 		},
 	}
 	if k.Budget != NoPDB {
 		lower := k.minReady()
 		out = append(out, judge.Claim{
-			ID: "floor", Sentence: fmt.Sprintf("evictions never take the ready pods below %d, which the budget desires or the begin had", lower),
+			ID: "floor", Sentence: fmt.Sprintf("evictions never take the ready pods below %d, which the budget desires or the begin had",
+				lower),
 			Basis: append(k.apiBasis(disruption.RuleSpent), k.countBasis(disruption.RuleAllowed)...),
-			Check: judge.Bound{Of: workload.Ready, Extreme: judge.Lowest, Low: float64(lower), High: math.Inf(1), Unit: "pods", Window: ClaimWindow},
+			Check: judge.Bound{Of: workload.Ready, Extreme: judge.Lowest, Low: float64(lower), High: math.Inf(1),
+				Unit: "pods", Window: ClaimWindow},
 		})
 	}
 	if k.trace.ReadyAtStart > 0 && k.trace.MinReady() == 0 && !k.isRacy() {
@@ -244,7 +252,8 @@ func (k claimBuilder) outageClaim() judge.Claim {
 	if k.Replacement == ReplacementNeverReady {
 		return judge.Claim{
 			ID: "outage", Sentence: "no pod is ready, and none becomes so", Basis: k.responseSourceRefs(),
-			Check: workload.FormattedCheck{Check: judge.Final{Of: workload.Ready, Want: series.Number(0), Window: ClaimWindow}, Format: workload.FormatWithUnit("pods")},
+			Check: workload.FormattedCheck{Check: judge.Final{Of: workload.Ready, Want: series.Number(0), Window: ClaimWindow},
+				Format: workload.FormatWithUnit("pods")},
 		}
 	}
 	return judge.Claim{
@@ -271,7 +280,8 @@ func (k claimBuilder) drainClaims() []judge.Claim {
 	}
 	return []judge.Claim{
 		final("left-on-node", sentence, PodsOnDrainedNode, k.podsLeft()),
-		final("on-other-node", "every pod that was evicted has another one in its place, on the other node", PodsOnSpareNode, granted(k.trace)),
+		final("on-other-node", "every pod that was evicted has another one in its place, on the other node",
+			PodsOnSpareNode, granted(k.trace)),
 	}
 }
 
@@ -282,7 +292,8 @@ func (k claimBuilder) steadyStateClaim() judge.Claim {
 		ID: "quiet-budget", Sentence: "the budget's status does not move after the end, and the disruption controller answers when it is asked afterwards",
 		Basis: k.countBasis(disruption.RuleObserved),
 		Check: judge.Quiet{
-			Of: []string{workload.DisruptionsAllowed, workload.CurrentHealthy, DesiredHealthy}, For: k.Quiet.Std(), Window: series.Window{From: workload.StepQuiet, To: workload.StepQuiet},
+			Of: []string{workload.DisruptionsAllowed, workload.CurrentHealthy, DesiredHealthy}, For: k.Quiet.Std(),
+			Window: series.Window{From: workload.StepQuiet, To: workload.StepQuiet},
 			Proof: &judge.LivenessProof{
 				Cond:   judge.Cond{Series: PDBLivenessConfirmed, Op: judge.Equal, Value: series.Number(1)},
 				Window: series.Window{From: StepPDBLivenessCheck, To: StepPDBLivenessCheck},
@@ -299,12 +310,15 @@ func (k claimBuilder) chart() judge.Chart {
 		}
 		return judge.Line{Series: of, Label: label, Predicted: predicted}
 	}
-	c := judge.Chart{Window: ClaimWindow, Marks: []string{StatusCodes}, Panels: []judge.Panel{{Title: "pods", Unit: "pods", Lines: []judge.Line{
-		line(workload.Ready, "ready", ready), line(workload.NonTerminating, "live", live), {Series: workload.Existing, Label: "existing"},
-	}}}}
+	c := judge.Chart{Window: ClaimWindow, Marks: []string{StatusCodes},
+		Panels: []judge.Panel{{Title: "pods", Unit: "pods", Lines: []judge.Line{
+			line(workload.Ready, "ready", ready), line(workload.NonTerminating, "live", live),
+			{Series: workload.Existing, Label: "existing"},
+		}}}}
 	if k.Budget != NoPDB {
 		c.Panels = append(c.Panels, judge.Panel{Title: "the budget's status", Unit: "pods", Lines: []judge.Line{
-			line(workload.DisruptionsAllowed, "disruptionsAllowed", allowed), line(workload.CurrentHealthy, "currentHealthy", healthy), {Series: DesiredHealthy, Label: "desiredHealthy"},
+			line(workload.DisruptionsAllowed, "disruptionsAllowed", allowed), line(workload.CurrentHealthy, "currentHealthy", healthy),
+			{Series: DesiredHealthy, Label: "desiredHealthy"},
 		}})
 	}
 	if k.drains() {
@@ -317,7 +331,8 @@ func (k claimBuilder) chart() judge.Chart {
 
 // table shows the model's run, with one row per eviction.
 func (k claimBuilder) table() judge.Table {
-	t := judge.Table{Title: "one run of the model", Head: []string{"round", "pod", "answer", "ready", "currentHealthy", "desiredHealthy", "disruptionsAllowed", "why"}}
+	t := judge.Table{Title: "one run of the model",
+		Head: []string{"round", "pod", "answer", "ready", "currentHealthy", "desiredHealthy", "disruptionsAllowed", "why"}}
 	for i, row := range k.trace.Rows {
 		round := row.Round
 		if round == 0 {

@@ -43,7 +43,8 @@ func forEachCase(t testing.TB, yield func(name string, p *eviction.Params, versi
 						for _, replacement := range []string{eviction.ReplacementAfterStartup, eviction.ReplacementNeverReady} {
 							for i, version := range versions {
 								p := params(func(p *eviction.Params) {
-									p.Replicas, p.Budget, p.Limit, p.Policy, p.Method, p.Replacement = replicas, budget, limit, policy, how, replacement
+									p.Replicas, p.Budget, p.Limit, p.Policy, p.Method, p.Replacement = replicas,
+										budget, limit, policy, how, replacement
 									p.Unready, p.Budgets = i%(replicas+1), 1+i%2
 								})
 								if budget == eviction.NoPDB {
@@ -113,13 +114,23 @@ func TestPredictions(t *testing.T) {
 		"it has no end if the new pod is never ready": {one(func(p *eviction.Params) {
 			p.Budget, p.Replacement = eviction.NoPDB, eviction.ReplacementNeverReady
 		}), "outage", "0 pods"},
-		"a crash loop is in the way of a drain":           {one(func(p *eviction.Params) { p.Unready, p.Method = 1, eviction.MethodDrain }), "answers", "429 → 429 → 429"},
-		"but not with AlwaysAllow":                        {one(func(p *eviction.Params) { p.Unready, p.Method, p.Policy = 1, eviction.MethodDrain, "AlwaysAllow" }), "answers", "201"},
-		"a second budget is an error":                     {params(func(p *eviction.Params) { p.Budgets = 2 }), "answers", "500 → 500 → 500"},
-		"and a drain gives up at once":                    {params(func(p *eviction.Params) { p.Budgets, p.Method = 2, eviction.MethodDrain }), "left-on-node", "3 pods"},
-		"a drain waits for the new pods":                  {params(func(p *eviction.Params) { p.Method = eviction.MethodDrain }), "answers", "201 → 429 → 429 → 201 → 429 → 201"},
-		"the cause names both numbers":                    {one(func(*eviction.Params) {}), "cause", "The disruption budget drill needs 1 healthy pods and has 1 currently"},
-		"a budget that lets the only pod go is a gap too": {one(func(p *eviction.Params) { p.Budget, p.Evictions = eviction.PDBMaxUnavailable, 1 }), "outage", "1.000 s to 6.000 s"},
+		"a crash loop is in the way of a drain": {one(func(p *eviction.Params) {
+			p.Unready, p.Method = 1, eviction.MethodDrain
+		}), "answers", "429 → 429 → 429"},
+		"but not with AlwaysAllow": {one(func(p *eviction.Params) {
+			p.Unready, p.Method, p.Policy = 1, eviction.MethodDrain, "AlwaysAllow"
+		}), "answers", "201"},
+		"a second budget is an error": {params(func(p *eviction.Params) { p.Budgets = 2 }), "answers", "500 → 500 → 500"},
+		"and a drain gives up at once": {params(func(p *eviction.Params) {
+			p.Budgets, p.Method = 2, eviction.MethodDrain
+		}), "left-on-node", "3 pods"},
+		"a drain waits for the new pods": {params(func(p *eviction.Params) { p.Method = eviction.MethodDrain }),
+			"answers", "201 → 429 → 429 → 201 → 429 → 201"},
+		"the cause names both numbers": {one(func(*eviction.Params) {}), "cause",
+			"The disruption budget drill needs 1 healthy pods and has 1 currently"},
+		"a budget that lets the only pod go is a gap too": {one(func(p *eviction.Params) {
+			p.Budget, p.Evictions = eviction.PDBMaxUnavailable, 1
+		}), "outage", "1.000 s to 6.000 s"},
 		"what is desired by a share of no pods is a race": {one(func(p *eviction.Params) {
 			p.Limit, p.Unready, p.Policy = deployment.Percent(100), 1, "AlwaysAllow"
 		}), "desired", "no claim"},
@@ -145,17 +156,22 @@ func TestGuardsTakeTheDrillsLimits(t *testing.T) {
 		limits map[string]float64
 		want   string // id, limit and expected value of each guard
 	}{
-		"evictions":              {params(func(*eviction.Params) {}), nil, "gap 0 0"},
-		"a drill's limit":        {params(func(*eviction.Params) {}), map[string]float64{workload.OutageGuard: 1}, "gap 1 0"},
-		"a drain":                {onDrain(func(*eviction.Params) {}), nil, "gap 0 0, left 0 0"},
-		"one that never ends":    {onDrain(func(p *eviction.Params) { p.Replacement = eviction.ReplacementNeverReady }), map[string]float64{eviction.PodsLeftGuard: 2}, "gap 0 0, left 2 2"},
+		"evictions":       {params(func(*eviction.Params) {}), nil, "gap 0 0"},
+		"a drill's limit": {params(func(*eviction.Params) {}), map[string]float64{workload.OutageGuard: 1}, "gap 1 0"},
+		"a drain":         {onDrain(func(*eviction.Params) {}), nil, "gap 0 0, left 0 0"},
+		"one that never ends": {onDrain(func(p *eviction.Params) {
+			p.Replacement = eviction.ReplacementNeverReady
+		}), map[string]float64{eviction.PodsLeftGuard: 2}, "gap 0 0, left 2 2"},
 		"a drain without budget": {onDrain(func(p *eviction.Params) { p.Budget = eviction.NoPDB }), nil, "gap 0 1, left 0 0"},
 		"all at once":            {kubectl(func(*eviction.Params) {}), nil, "gap 0 -, left 0 0"},
-		"all at once, for good":  {kubectl(func(p *eviction.Params) { p.Replacement = eviction.ReplacementNeverReady }), nil, "gap 0 1, left 0 0"},
-		"all at once, one pod":   {kubectl(func(p *eviction.Params) { p.Replicas = 1 }), nil, "gap 0 1, left 0 0"},
-		"all at once, a floor":   {kubectl(func(p *eviction.Params) { p.Budget = eviction.PDBMinAvailable }), nil, "gap 0 0, left 0 0"},
+		"all at once, for good": {kubectl(func(p *eviction.Params) {
+			p.Replacement = eviction.ReplacementNeverReady
+		}), nil, "gap 0 1, left 0 0"},
+		"all at once, one pod": {kubectl(func(p *eviction.Params) { p.Replicas = 1 }), nil, "gap 0 1, left 0 0"},
+		"all at once, a floor": {kubectl(func(p *eviction.Params) { p.Budget = eviction.PDBMinAvailable }), nil, "gap 0 0, left 0 0"},
 	} {
-		out, err := eviction.Scenario{}.Predict(scenario.Input{Params: c.params, Guards: c.limits, Versions: map[string]string{scenario.Kubernetes: "v1.37.2"}})
+		out, err := eviction.Scenario{}.Predict(scenario.Input{Params: c.params, Guards: c.limits,
+			Versions: map[string]string{scenario.Kubernetes: "v1.37.2"}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -176,9 +192,11 @@ func TestGuardsTakeTheDrillsLimits(t *testing.T) {
 func TestInvalidParametersAreRejected(t *testing.T) {
 	t.Parallel()
 	for want, p := range map[string]*eviction.Params{
-		"unready: 4 of 3 replicas cannot be unready":                                            params(func(p *eviction.Params) { p.Unready = 4 }),
-		"budgets: with no budget there are not 2 of them":                                       params(func(p *eviction.Params) { p.Budget, p.Budgets = eviction.NoPDB, 2 }),
-		"unhealthyPodEvictionPolicy: it is a field of a budget, and there is none":              params(func(p *eviction.Params) { p.Budget, p.Policy = eviction.NoPDB, "AlwaysAllow" }),
+		"unready: 4 of 3 replicas cannot be unready":      params(func(p *eviction.Params) { p.Unready = 4 }),
+		"budgets: with no budget there are not 2 of them": params(func(p *eviction.Params) { p.Budget, p.Budgets = eviction.NoPDB, 2 }),
+		"unhealthyPodEvictionPolicy: it is a field of a budget, and there is none": params(func(p *eviction.Params) {
+			p.Budget, p.Policy = eviction.NoPDB, "AlwaysAllow"
+		}),
 		"replicas: 0 is too small, expected 1 to 100":                                           params(func(p *eviction.Params) { p.Replicas = 0 }),
 		`how: "drains" is unknown, expected evictions | drain | kubectl, did you mean "drain"?`: params(func(p *eviction.Params) { p.Method = "drains" }),
 	} {

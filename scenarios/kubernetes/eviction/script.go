@@ -38,7 +38,8 @@ type scriptRun struct {
 // to settle.
 func (s Scenario) Script(ctx context.Context, params any, st *driver.Driver) error {
 	p := params.(*Params)
-	r := &scriptRun{Params: p, DeploymentScript: workload.DeploymentScript{Deployment: p.workload(), Driver: st}, st: st, unreadyPods: map[string]bool{}}
+	r := &scriptRun{Params: p, DeploymentScript: workload.DeploymentScript{Deployment: p.workload(), Driver: st},
+		st: st, unreadyPods: map[string]bool{}}
 	var actions []workload.Action
 	if p.drains() {
 		actions = append(actions, r.Step(StepCreateNode, r.makeNode(drainedSuffix)))
@@ -54,7 +55,8 @@ func (s Scenario) Script(ctx context.Context, params any, st *driver.Driver) err
 		actions = append(actions, r.Step(StepCordon, r.cordon))
 	}
 	ask := map[string]func(context.Context) error{MethodEvictions: r.evictSequentially, MethodDrain: r.drain, MethodKubectl: r.kubectlDrain}
-	actions = append(actions, r.Step(StepEvict, ask[p.Method]), r.Step(workload.StepSettle, r.settle), func(ctx context.Context) error { return r.Finish(ctx, p.Quiet.Std()) })
+	actions = append(actions, r.Step(StepEvict, ask[p.Method]), r.Step(workload.StepSettle, r.settle),
+		func(ctx context.Context) error { return r.Finish(ctx, p.Quiet.Std()) })
 	if p.Budget != NoPDB {
 		actions = append(actions, r.Step(StepPDBLivenessCheck, r.checkControllerLiveness))
 	}
@@ -148,6 +150,7 @@ func (r *scriptRun) checkControllerLiveness(ctx context.Context) error {
 		return err
 	}
 	return r.st.WaitFor(ctx, "an answer", workload.PDBs, workload.ControllerTimeout, func(v *series.View) bool {
-		return v.Metadata.Name == workload.ObjectName && v.Metadata.Labels[workload.LivenessCheckLabel] != "" && workload.IsGenerationObserved(v)
+		return v.Metadata.Name == workload.ObjectName && v.Metadata.Labels[workload.LivenessCheckLabel] != "" &&
+			workload.IsGenerationObserved(v)
 	})
 }

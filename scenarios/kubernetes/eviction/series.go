@@ -55,12 +55,13 @@ func (p *Params) definitions() []series.Definition {
 		defs = append(defs, workload.PDBDefinitions()...)
 		defs = append(defs, ofBudget(DesiredHealthy, "status.desiredHealthy", func(v *series.View) (series.Value, bool) {
 			return series.Number(float64(v.Status.DesiredHealthy)), v.Status.ObservedGeneration != nil
-		}), ofBudget(PDBLivenessConfirmed, "1 once the disruption controller observed what it was asked for last", func(v *series.View) (series.Value, bool) {
-			if v.Metadata.Labels[workload.LivenessCheckLabel] != "" && workload.IsGenerationObserved(v) {
-				return series.Number(1), true
-			}
-			return series.Number(0), true
-		}))
+		}), ofBudget(PDBLivenessConfirmed, "1 once the disruption controller observed what it was asked for last",
+			func(v *series.View) (series.Value, bool) {
+				if v.Metadata.Labels[workload.LivenessCheckLabel] != "" && workload.IsGenerationObserved(v) {
+					return series.Number(1), true
+				}
+				return series.Number(0), true
+			}))
 	}
 	if p.drains() {
 		defs = append(defs, onNode(PodsOnDrainedNode, drainedSuffix), onNode(PodsOnSpareNode, spareSuffix))
@@ -105,12 +106,13 @@ func failureOf(c *recording.APICall) (metav1.Status, bool) {
 }
 
 func ofBudget(name, doc string, value func(*series.View) (series.Value, bool)) series.Definition {
-	return series.Definition{Name: name, Doc: doc, Object: &series.FromObject{Resource: workload.PDBs, Value: func(v *series.View) (series.Value, bool) {
-		if v.Metadata.Name != workload.ObjectName {
-			return series.Value{}, false
-		}
-		return value(v)
-	}}}
+	return series.Definition{Name: name, Doc: doc,
+		Object: &series.FromObject{Resource: workload.PDBs, Value: func(v *series.View) (series.Value, bool) {
+			if v.Metadata.Name != workload.ObjectName {
+				return series.Value{}, false
+			}
+			return value(v)
+		}}}
 }
 
 func onNode(name, suffix string) series.Definition {

@@ -72,7 +72,8 @@ type sharedBudgetScript struct {
 // finish.
 func (SharedBudgetScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
 	s, w := sharedBudgetScript{params.(*SharedBudgetParams), st}, workload.StatefulSetScript{Driver: st}
-	return workload.RunInOrder(ctx, w.Step(workload.StepDeploy, s.deploy), w.Step(workload.StepUpdate, s.update), w.Step(StepEvictDuringUpdate, s.evict), w.Step(workload.StepSettle, s.settle))
+	return workload.RunInOrder(ctx, w.Step(workload.StepDeploy, s.deploy), w.Step(workload.StepUpdate, s.update),
+		w.Step(StepEvictDuringUpdate, s.evict), w.Step(workload.StepSettle, s.settle))
 }
 
 func statefulSetName(i int) string { return fmt.Sprintf("%s-%c", workload.ObjectName, 'a'+i) }
@@ -113,14 +114,16 @@ func (s sharedBudgetScript) await(ctx context.Context, ordinal int, version stri
 	if err := s.WaitUnchanged(ctx, workload.Pods, time.Second, workload.SetupTimeout); err != nil {
 		return err
 	}
-	return s.WaitFor(ctx, fmt.Sprintf("a budget with %d healthy pods", healthy), workload.PDBs, workload.SetupTimeout, func(v *series.View) bool {
-		return workload.IsGenerationObserved(v) && v.Status.CurrentHealthy == healthy
-	})
+	return s.WaitFor(ctx, fmt.Sprintf("a budget with %d healthy pods", healthy), workload.PDBs, workload.SetupTimeout,
+		func(v *series.View) bool {
+			return workload.IsGenerationObserved(v) && v.Status.CurrentHealthy == healthy
+		})
 }
 
 func (s sharedBudgetScript) deploy(ctx context.Context) error {
 	s.Readiness.ReadyImmediately(workload.V1)
-	if err := errors.Join(s.apply(ctx, workload.V1), s.Client.Create(ctx, workload.NewPDB(s.Namespace, intstr.FromInt(s.MinAvailable)))); err != nil {
+	if err := errors.Join(s.apply(ctx, workload.V1),
+		s.Client.Create(ctx, workload.NewPDB(s.Namespace, intstr.FromInt(s.MinAvailable)))); err != nil {
 		return err
 	}
 	if err := s.await(ctx, s.Replicas-1, workload.V1, s.pods()); err != nil {
@@ -140,7 +143,8 @@ func (s sharedBudgetScript) update(ctx context.Context) error {
 // a real eviction, but any missing pod is then due to the update alone.
 func (s sharedBudgetScript) evict(ctx context.Context) error {
 	err := s.Kube.PolicyV1().Evictions(s.Namespace).Evict(ctx, &policyv1.Eviction{
-		ObjectMeta: metav1.ObjectMeta{Namespace: s.Namespace, Name: statefulSetName(0) + "-0"}, DeleteOptions: &metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}},
+		ObjectMeta:    metav1.ObjectMeta{Namespace: s.Namespace, Name: statefulSetName(0) + "-0"},
+		DeleteOptions: &metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}},
 	})
 	if _, answered := errors.AsType[*apierrors.StatusError](err); answered {
 		return nil

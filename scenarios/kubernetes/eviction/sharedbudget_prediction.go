@@ -34,7 +34,8 @@ func (p *SharedBudgetParams) simulateMidUpdate(rules disruption.Rules) (disrupti
 	}
 	budget := disruption.Budget{Name: workload.ObjectName, MinAvailable: &intorpercent.IntOrPercent{Value: p.MinAvailable}}
 	status := budget.Sync(disruption.Status{}, pods, nil, 0)
-	answer, _ := rules.Evict(disruption.Request{Pod: pods[0], PDBs: []disruption.MatchingPDB{{Budget: budget, Status: status}}, DryRun: true})
+	answer, _ := rules.Evict(disruption.Request{Pod: pods[0], PDBs: []disruption.MatchingPDB{{Budget: budget, Status: status}},
+		DryRun: true})
 	return status, answer
 }
 
@@ -46,22 +47,30 @@ func (s SharedBudgetScenario) Predict(in scenario.Input) (judge.Prediction, erro
 	sets, _ := statefulset.RulesFor(scenario.ControllerManagerVersion(in.Versions))
 	status, answer := p.simulateMidUpdate(rules)
 	lower, updates := float64(status.CurrentHealthy), []string{fmt.Sprint(sets.Basis(statefulset.RuleUpdate))}
-	claimWindow, evictionWindow := series.Window{From: workload.StepUpdate, To: workload.StepSettle}, series.Window{From: StepEvictDuringUpdate, To: StepEvictDuringUpdate}
+	claimWindow, evictionWindow := series.Window{From: workload.StepUpdate, To: workload.StepSettle},
+		series.Window{From: StepEvictDuringUpdate, To: StepEvictDuringUpdate}
 	out := judge.Prediction{
 		Model: "disruption " + rules.Group(), Definitions: p.definitions(),
 		Claims: []judge.Claim{
 			{ID: "floor", Sentence: "the fewest ready pods: each set takes one away, and asks no budget", Basis: updates,
 				Check: judge.Bound{Of: workload.Ready, Extreme: judge.Lowest, Low: lower, High: lower, Unit: "pods", Window: claimWindow}},
-			{ID: "allowed", Sentence: "disruptions that the budget allows meanwhile: what updates take away counts", Basis: []string{rules.Basis(disruption.RuleAllowed)},
-				Check: judge.Final{Of: workload.DisruptionsAllowed, Want: series.Number(float64(status.DisruptionsAllowed)), Window: evictionWindow}},
-			{ID: "answer", Sentence: "the answer to an eviction meanwhile", Basis: []string{rules.Basis(disruption.RuleIfHealthy), rules.Basis(disruption.RuleSpent)},
+			{ID: "allowed", Sentence: "disruptions that the budget allows meanwhile: what updates take away counts",
+				Basis: []string{rules.Basis(disruption.RuleAllowed)},
+				Check: judge.Final{Of: workload.DisruptionsAllowed, Want: series.Number(float64(status.DisruptionsAllowed)),
+					Window: evictionWindow}},
+			{ID: "answer", Sentence: "the answer to an eviction meanwhile",
+				Basis: []string{rules.Basis(disruption.RuleIfHealthy), rules.Basis(disruption.RuleSpent)},
 				Check: judge.Sequence{Of: DryRunStatusCode, Want: judge.Numbers(answer.Code), Window: evictionWindow}},
 			{ID: "final-ready", Sentence: "ready pods of v2 at the end", Basis: updates,
 				Check: judge.Final{Of: workload.ReadyOf(workload.V2), Want: series.Number(float64(p.pods())), Window: claimWindow}},
 		},
-		Guards: []judge.Guard{{ID: PodsBelowMinAvailable, Sentence: s.Guards()[PodsBelowMinAvailable], Basis: updates, Series: PodsBelowMinAvailable, Limit: in.Guards[PodsBelowMinAvailable], Expected: new(p.shortfall([]float64{lower})), Window: claimWindow}},
+		Guards: []judge.Guard{{ID: PodsBelowMinAvailable, Sentence: s.Guards()[PodsBelowMinAvailable],
+			Basis: updates, Series: PodsBelowMinAvailable, Limit: in.Guards[PodsBelowMinAvailable],
+			Expected: new(p.shortfall([]float64{lower})), Window: claimWindow}},
 		Chart: judge.Chart{Window: claimWindow, Marks: []string{DryRunStatusCode}, Panels: []judge.Panel{
-			{Title: "pods under the budget", Unit: "pods", Lines: []judge.Line{{Series: workload.Ready, Label: "ready"}, {Series: workload.DisruptionsAllowed, Label: "may be evicted"}}},
+			{Title: "pods under the budget", Unit: "pods",
+				Lines: []judge.Line{{Series: workload.Ready, Label: "ready"},
+					{Series: workload.DisruptionsAllowed, Label: "may be evicted"}}},
 		}},
 	}
 	return out, nil
@@ -73,8 +82,11 @@ func (p *SharedBudgetParams) shortfall(ready []float64) float64 {
 
 func (p *SharedBudgetParams) definitions() []series.Definition {
 	return append(slices.Concat(workload.StatefulSetDefinitions(0, nil, workload.V2), workload.PDBDefinitions()),
-		series.Definition{Name: PodsBelowMinAvailable, Unit: "pods", Doc: "ready pods that are missing below minAvailable", Derive: &series.Derived{Inputs: []string{workload.Ready}, Value: p.shortfall}},
+		series.Definition{Name: PodsBelowMinAvailable, Unit: "pods", Doc: "ready pods that are missing below minAvailable",
+			Derive: &series.Derived{Inputs: []string{workload.Ready}, Value: p.shortfall}},
 		series.Definition{Name: DryRunStatusCode, Doc: "code of the answer to an eviction", Call: &series.FromCall{
-			Resource: "pods/eviction", Value: func(c *recording.APICall) (series.Value, bool) { return series.Number(float64(c.Code)), c.Code != 0 },
+			Resource: "pods/eviction", Value: func(c *recording.APICall) (series.Value, bool) {
+				return series.Number(float64(c.Code)), c.Code != 0
+			},
 		}})
 }

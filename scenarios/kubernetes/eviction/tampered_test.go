@@ -113,7 +113,8 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 			rec.Set(rec.Find(workload.PDBs, 2, allows(1)), 2, "status", "disruptionsAllowed")
 		}, []string{"allowed"}},
 		"a pod counted as healthy for longer": {oneOfThree, func(_ *testing.T, rec *enginetest.Recording) {
-			rec.Set(rec.Find(workload.PDBs, 0, func(_ *recording.Object, v *series.View) bool { return v.Status.CurrentHealthy == 2 }), 4, "status", "currentHealthy")
+			rec.Set(rec.Find(workload.PDBs, 0, func(_ *recording.Object, v *series.View) bool { return v.Status.CurrentHealthy == 2 }),
+				4, "status", "currentHealthy")
 		}, []string{"healthy"}},
 		"another number desired": {oneOfThree, func(_ *testing.T, rec *enginetest.Recording) {
 			rec.Set(rec.Find(workload.PDBs, 1, allows(1)), 1, "status", "desiredHealthy")
@@ -124,7 +125,8 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 			})
 		}, []string{"no-surge", "live"}},
 		"the ReplicaSet was made larger": {mustBeAvailable, func(_ *testing.T, rec *enginetest.Recording) {
-			at := rec.Insert(rec.StepBegin(eviction.StepEvict), rec.Find(workload.ReplicaSets, 0, every), func(o *recording.Object) { o.RV = 1 << 40 })
+			at := rec.Insert(rec.StepBegin(eviction.StepEvict), rec.Find(workload.ReplicaSets, 0, every),
+				func(o *recording.Object) { o.RV = 1 << 40 })
 			rec.Set(at, 2, "spec", "replicas")
 		}, []string{"size"}},
 		"the new pod was ready at once": {noBudget, func(_ *testing.T, rec *enginetest.Recording) {
@@ -163,11 +165,13 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 			deleteReadyPod(rec, workload.StepQuiet)
 		}, []string{"floor"}},
 		"more disruptions allowed than pods give": {atOnce, func(_ *testing.T, rec *enginetest.Recording) {
-			at := rec.Insert(rec.StepBegin(eviction.StepEvict), rec.Find(workload.PDBs, 0, allows(2)), func(o *recording.Object) { o.RV = 1 << 40 })
+			at := rec.Insert(rec.StepBegin(eviction.StepEvict), rec.Find(workload.PDBs, 0, allows(2)),
+				func(o *recording.Object) { o.RV = 1 << 40 })
 			rec.Set(at, 3, "status", "disruptionsAllowed")
 		}, []string{"allowed"}},
 		"the budget moved after the end": {mustBeAvailable, func(_ *testing.T, rec *enginetest.Recording) {
-			at := rec.Insert(rec.StepBegin(workload.StepQuiet), rec.Find(workload.PDBs, 0, every), func(o *recording.Object) { o.RV = 1 << 40 })
+			at := rec.Insert(rec.StepBegin(workload.StepQuiet), rec.Find(workload.PDBs, 0, every),
+				func(o *recording.Object) { o.RV = 1 << 40 })
 			rec.Set(at, obj{"observedGeneration": 1, "disruptionsAllowed": 1}, "status")
 			rec.Facts[at].T++
 		}, []string{"quiet-budget"}},

@@ -31,8 +31,10 @@ func generateWorkloads(copies int) *manifest.Workloads {
 		add("apps/v1", "Deployment", web, workload(web, object{"replicas": int64(3)}))
 		add("policy/v1", "PodDisruptionBudget", web, object{"minAvailable": int64(2), "selector": selector(web)})
 		add("autoscaling/v2", "HorizontalPodAutoscaler", web, object{
-			"scaleTargetRef": object{"apiVersion": "apps/v1", "kind": "Deployment", "name": web}, "minReplicas": int64(3), "maxReplicas": int64(6),
-			"metrics": []any{object{"type": "Resource", "resource": object{"name": "cpu", "target": object{"type": "Utilization", "averageUtilization": int64(70)}}}},
+			"scaleTargetRef": object{"apiVersion": "apps/v1", "kind": "Deployment", "name": web},
+			"minReplicas":    int64(3), "maxReplicas": int64(6),
+			"metrics": []any{object{"type": "Resource",
+				"resource": object{"name": "cpu", "target": object{"type": "Utilization", "averageUtilization": int64(70)}}}},
 		})
 		for _, set := range []struct {
 			name string
@@ -47,7 +49,8 @@ func generateWorkloads(copies int) *manifest.Workloads {
 		}
 		add("apps/v1", "DaemonSet", name("agent"), workload(name("agent"), object{}))
 		add("batch/v1", "Job", name("migration"), object{"template": jobTemplate(object{})})
-		add("batch/v1", "CronJob", name("report"), object{"schedule": "0 0 1 1 *", "jobTemplate": object{"spec": object{"template": jobTemplate(object{})}}})
+		add("batch/v1", "CronJob", name("report"),
+			object{"schedule": "0 0 1 1 *", "jobTemplate": object{"spec": object{"template": jobTemplate(object{})}}})
 	}
 	return manifest.NewWorkloads(out, defaultNamespace)
 }

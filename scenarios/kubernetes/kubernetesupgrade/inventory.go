@@ -51,7 +51,8 @@ func inventory(f *manifest.Workloads) *Inventory {
 		if resourceByKind[o.GetKind()] == "" {
 			continue
 		}
-		m := InventoryObject{Namespace: o.GetNamespace(), Name: o.GetName(), Location: o.Location(), Workload: k8supgrade.Workload{Kind: o.GetKind()}}
+		m := InventoryObject{Namespace: o.GetNamespace(), Name: o.GetName(), Location: o.Location(),
+			Workload: k8supgrade.Workload{Kind: o.GetKind()}}
 		if m.Kind == "StatefulSet" {
 			spec := manifest.MapAt(o.Object, "spec")
 			strategy := manifest.MapAt(spec, "updateStrategy")

@@ -27,7 +27,8 @@ const (
 // watchedResources returns the resources that must not change in a steady state: workloads and the
 // objects they own. PDBs and HPAs are omitted, because their status only follows the pods.
 func watchedResources() []string {
-	return []string{"pods", "controllerrevisions.apps", "deployments.apps", "replicasets.apps", "statefulsets.apps", "daemonsets.apps", "jobs.batch", "cronjobs.batch"}
+	return []string{"pods", "controllerrevisions.apps", "deployments.apps", "replicasets.apps", "statefulsets.apps",
+		"daemonsets.apps", "jobs.batch", "cronjobs.batch"}
 }
 
 var everything = regexp.MustCompile(`^(.*)$`)
@@ -35,14 +36,15 @@ var everything = regexp.MustCompile(`^(.*)$`)
 func definitions() []series.Definition {
 	gone := series.Text("")
 	owned := func(name, resource string) series.Definition {
-		return series.Definition{Name: name, Each: &series.EachObject{Resource: resource, Deleted: &gone, Value: func(v *series.View) (series.Value, bool) {
-			for _, o := range v.Metadata.OwnerReferences {
-				if o.Controller {
-					return series.Text(o.Kind + " " + v.Metadata.Namespace + "/" + o.Name + " " + v.Metadata.UID), true
+		return series.Definition{Name: name,
+			Each: &series.EachObject{Resource: resource, Deleted: &gone, Value: func(v *series.View) (series.Value, bool) {
+				for _, o := range v.Metadata.OwnerReferences {
+					if o.Controller {
+						return series.Text(o.Kind + " " + v.Metadata.Namespace + "/" + o.Name + " " + v.Metadata.UID), true
+					}
 				}
-			}
-			return series.Value{}, false
-		}}}
+				return series.Value{}, false
+			}}}
 	}
 	out := []series.Definition{
 		owned(seriesPod, "pods"), owned(seriesSet, "replicasets.apps"), owned(seriesRevision, "controllerrevisions.apps"),

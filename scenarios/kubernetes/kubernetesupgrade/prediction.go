@@ -40,7 +40,8 @@ func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 		Model: "handover", Claims: k.claims(), Guards: []judge.Guard{k.guard(in.Guards[GuardDisturbed])}, Definitions: definitions(),
 		Computed: k.computed, Tables: k.tables(), TablesFirst: true, Notes: k.notes(),
 		Chart: judge.Chart{Window: k.window(), Panels: []judge.Panel{{
-			Title: "Pods that ended by the change of the control plane", Unit: "pods", Lines: []judge.Line{{Series: seriesDisturbed, Label: "replaced"}},
+			Title: "Pods that ended by the change of the control plane", Unit: "pods",
+			Lines: []judge.Line{{Series: seriesDisturbed, Label: "replaced"}},
 		}}},
 	}, nil
 }
@@ -67,12 +68,14 @@ func (k claimBuilder) claims() []judge.Claim {
 	for _, c := range k.changes {
 		program := "cmd/" + c.component + " (" + scenario.ModelVersion(c.to) + ")"
 		out = append(out, judge.Claim{
-			ID: c.step("starts"), Sentence: "the release starts on what the older one left", Basis: []string{program}, Check: judge.StepSucceeded{Step: c.step(stepStart)},
+			ID: c.step("starts"), Sentence: "the release starts on what the older one left", Basis: []string{program},
+			Check: judge.StepSucceeded{Step: c.step(stepStart)},
 		})
 		for _, kind := range k.Inventory.kinds() {
 			members := slices.DeleteFunc(slices.Clone(k.Inventory.Objects), func(m InventoryObject) bool { return m.Kind != kind })
 			out = append(out, judge.Claim{
-				ID: c.step(kind + "s under"), Sentence: "what becomes of them", Basis: c.basis(members, program), Check: effectsCheck{c, members, k.Watch.Std()},
+				ID: c.step(kind + "s under"), Sentence: "what becomes of them", Basis: c.basis(members, program),
+				Check: effectsCheck{c, members, k.Watch.Std()},
 			})
 		}
 	}
@@ -97,7 +100,8 @@ func (k claimBuilder) guard(limit float64) judge.Guard {
 			expected += float64(c.predictEffect(m).Pods)
 		}
 	}
-	return judge.Guard{ID: GuardDisturbed, Sentence: guardSentence, Series: seriesDisturbed, Limit: limit, Expected: &expected, Window: k.window()}
+	return judge.Guard{ID: GuardDisturbed, Sentence: guardSentence, Series: seriesDisturbed, Limit: limit,
+		Expected: &expected, Window: k.window()}
 }
 
 // computed derives the series that counts deleted pods. It declares no source resources, because a
@@ -163,7 +167,8 @@ func (k claimBuilder) notes() []string {
 // formatCounts returns a summary such as "4 untouched, 3 restarted".
 func formatCounts(n map[string]int) string {
 	var out []string
-	for _, what := range []string{string(k8supgrade.Untouched), string(k8supgrade.Revised), string(k8supgrade.Restarted), effectUnexpected, effectUnknown} {
+	for _, what := range []string{string(k8supgrade.Untouched), string(k8supgrade.Revised), string(k8supgrade.Restarted),
+		effectUnexpected, effectUnknown} {
 		if n[what] > 0 {
 			out = append(out, fmt.Sprintf("%d %s", n[what], what))
 		}

@@ -30,7 +30,8 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 	}{
 		"a pod of a StatefulSet stays": {func(tp *enginetest.Recording) {
 			tp.Keep(func(_ int, f *recording.Record) bool {
-				return f.Object == nil || f.Object.Name != "db-0" || f.Object.Change == recording.Added && f.T < tp.Facts[tp.StepBegin(watch)].T
+				return f.Object == nil || f.Object.Name != "db-0" ||
+					f.Object.Change == recording.Added && f.T < tp.Facts[tp.StepBegin(watch)].T
 			})
 		}, "StatefulSets under kube-controller-manager v1.34.0"},
 		"the API server does not start": {func(tp *enginetest.Recording) {
@@ -75,7 +76,8 @@ func TestRejectedObjectsAreReported(t *testing.T) {
 	t.Parallel()
 	tp := enginetest.Load(t, restarted)
 	i := tp.StepBegin("deploy the fleet") + 1
-	tp.Facts = slices.Insert(tp.Facts, i, recording.Record{T: tp.Facts[i].T, Log: &recording.Log{Component: bulkapply.RejectionLogName, Line: "web is invalid"}})
+	tp.Facts = slices.Insert(tp.Facts, i,
+		recording.Record{T: tp.Facts[i].T, Log: &recording.Log{Component: bulkapply.RejectionLogName, Line: "web is invalid"}})
 	if c := tp.Verdict().Claims[0]; c.ID != "loaded" || c.Status != "inconclusive" {
 		t.Errorf("%s is %s: %s", c.ID, c.Status, c.Why)
 	}

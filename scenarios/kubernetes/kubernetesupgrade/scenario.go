@@ -59,7 +59,8 @@ func (Scenario) Clusterwide() bool { return true }
 func (Scenario) Exclusive(any) bool { return true }
 
 func (Scenario) Defaults() any {
-	return &Params{From: "v1.33.4", To: "v1.34.3", Copies: 1, SettleTime: scenario.Duration(3 * time.Second), Watch: scenario.Duration(10 * time.Second)}
+	return &Params{From: "v1.33.4", To: "v1.34.3", Copies: 1, SettleTime: scenario.Duration(3 * time.Second),
+		Watch: scenario.Duration(10 * time.Second)}
 }
 
 // releases returns all Kubernetes versions of the run, in order.
@@ -116,7 +117,9 @@ func (Scenario) Check(params any, _ map[string]string) error {
 		case semver.Compare(scenario.ModelVersion(release), scenario.ModelVersion(before)) < 0:
 			return scenario.NewFieldError(field, "%s is older than %s: a control plane is not taken back", release, before)
 		case minor(release)-minor(before) > 1:
-			return scenario.NewFieldError(field, "%s is %d minor versions after %s, and a control plane takes one at a time: name the releases on the way in through, beginning with the latest patch of v1.%d", release, minor(release)-minor(before), before, minor(before)+1)
+			return scenario.NewFieldError(field,
+				"%s is %d minor versions after %s, and a control plane takes one at a time: name the releases on the way in through, beginning with the latest patch of v1.%d",
+				release, minor(release)-minor(before), before, minor(before)+1)
 		}
 	}
 	return nil

@@ -38,8 +38,12 @@ func (k claimBuilder) finalPodClaims(n int) []judge.Claim {
 	out := slices.DeleteFunc(k.FinalStateClaims(workload.V1, n, 1, adoptionWindow), func(c judge.Claim) bool { return pods[c.ID] })
 	all, basis := series.Number(float64(n+2)), k.sources(ignore, release)
 	return append(out,
-		withFormat(workload.FormatWithUnit("pods"), finalValueClaim("final-ready", "pods that are ready at the end, foreign and released ones included", workload.Ready, all, adoptionWindow, basis)),
-		withFormat(workload.FormatWithUnit("pods"), finalValueClaim("final-existing", "pods that exist at the end, foreign, released and terminating ones included", workload.Existing, all, adoptionWindow, basis)),
+		withFormat(workload.FormatWithUnit("pods"),
+			finalValueClaim("final-ready", "pods that are ready at the end, foreign and released ones included",
+				workload.Ready, all, adoptionWindow, basis)),
+		withFormat(workload.FormatWithUnit("pods"),
+			finalValueClaim("final-existing", "pods that exist at the end, foreign, released and terminating ones included",
+				workload.Existing, all, adoptionWindow, basis)),
 	)
 }
 
@@ -48,18 +52,22 @@ func (k claimBuilder) foreignPodClaims(n int) []judge.Claim {
 	return []judge.Claim{
 		{
 			ID: "foreign-free", Sentence: "a pod without the label pod-template-hash gets no owner", Basis: k.sources(ignore),
-			Check: workload.FormattedCheck{Check: judge.Always{Cond: equals(OwnedOf(RoleForeign), 0), Window: adoptionWindow}, Format: workload.FormatAlways("never owned", "%s owned")},
+			Check: workload.FormattedCheck{Check: judge.Always{Cond: equals(OwnedOf(RoleForeign), 0), Window: adoptionWindow},
+				Format: workload.FormatAlways("never owned", "%s owned")},
 		},
-		withFormat(formatExists, sequenceClaim("foreign-stays", "and nobody deletes it", NonTerminatingOf(RoleForeign), judge.Numbers(0, 1), adoptionWindow, k.sources(ignore, manage))),
+		withFormat(formatExists, sequenceClaim("foreign-stays", "and nobody deletes it", NonTerminatingOf(RoleForeign),
+			judge.Numbers(0, 1), adoptionWindow, k.sources(ignore, manage))),
 		{
 			ID: "foreign-uncounted", Sentence: "nor is it counted, ready as it is", Basis: k.sources(ignore, counted),
 			Check: workload.FormattedCheck{
-				Check:  judge.Always{Cond: equals(workload.StatusReplicasOf(workload.V1), n), Window: series.Window{From: StepCreateForeignPod, To: StepCreateForeignPod}},
+				Check: judge.Always{Cond: equals(workload.StatusReplicasOf(workload.V1), n),
+					Window: series.Window{From: StepCreateForeignPod, To: StepCreateForeignPod}},
 				Format: workload.FormatAlways(fmt.Sprintf("%d counted", n), "%s counted"),
 			},
 		},
-		withFormat(workload.FormatWithUnit("pods"), finalValueClaim("foreign-ready", "by its labels alone there would be one ready pod more than are wanted", workload.Ready,
-			series.Number(float64(n+1)), series.Window{From: StepCreateForeignPod, To: StepCreateForeignPod}, k.sources(ignore))),
+		withFormat(workload.FormatWithUnit("pods"),
+			finalValueClaim("foreign-ready", "by its labels alone there would be one ready pod more than are wanted", workload.Ready,
+				series.Number(float64(n+1)), series.Window{From: StepCreateForeignPod, To: StepCreateForeignPod}, k.sources(ignore))),
 	}
 }
 
@@ -67,14 +75,17 @@ func (k claimBuilder) foreignPodClaims(n int) []judge.Claim {
 func (k claimBuilder) strayPodClaims(n int) []judge.Claim {
 	window := series.Window{From: StepCreateStrayPod, To: StepCreateStrayPod}
 	return []judge.Claim{
-		withFormat(formatOwned, sequenceClaim("stray-adopted", "a pod without an owner that the selector matches gets the ReplicaSet as its owner",
+		withFormat(formatOwned, sequenceClaim("stray-adopted",
+			"a pod without an owner that the selector matches gets the ReplicaSet as its owner",
 			OwnedOf(RoleStray), judge.Numbers(0, 1, 0), window, k.sources(adoption))),
-		withFormat(formatExists, sequenceClaim("stray-goes", "and is deleted as the one too many", NonTerminatingOf(RoleStray), judge.Numbers(0, 1, 0), adoptionWindow, k.sources(manage, victims))),
+		withFormat(formatExists, sequenceClaim("stray-goes", "and is deleted as the one too many",
+			NonTerminatingOf(RoleStray), judge.Numbers(0, 1, 0), adoptionWindow, k.sources(manage, victims))),
 		{
 			ID: "own-stay", Sentence: "the ReplicaSet's own pods, which are ready, stay",
 			Basis: append(k.SourceRefs(deployment.RulePodOrder), k.sources(victims)...),
 			Check: workload.FormattedCheck{
-				Check: judge.Always{Cond: equals(CreatedPods, n), Window: window}, Format: workload.FormatAlways("untouched", fmt.Sprintf("%%s of %d left", n)),
+				Check:  judge.Always{Cond: equals(CreatedPods, n), Window: window},
+				Format: workload.FormatAlways("untouched", fmt.Sprintf("%%s of %d left", n)),
 			},
 		},
 	}
@@ -84,8 +95,10 @@ func (k claimBuilder) strayPodClaims(n int) []judge.Claim {
 // deleted.
 func (k claimBuilder) releasedPodClaims(n int) []judge.Claim {
 	return []judge.Claim{
-		withFormat(formatOwned, sequenceClaim("released", "a pod that loses the label app loses its owner", OwnedOf(RoleReleased), judge.Numbers(0, 1, 0), adoptionWindow, k.sources(release))),
-		withFormat(formatExists, sequenceClaim("released-stays", "and lives on", NonTerminatingOf(RoleReleased), judge.Numbers(0, 1), adoptionWindow, k.sources(release, manage))),
+		withFormat(formatOwned, sequenceClaim("released", "a pod that loses the label app loses its owner",
+			OwnedOf(RoleReleased), judge.Numbers(0, 1, 0), adoptionWindow, k.sources(release))),
+		withFormat(formatExists, sequenceClaim("released-stays", "and lives on", NonTerminatingOf(RoleReleased),
+			judge.Numbers(0, 1), adoptionWindow, k.sources(release, manage))),
 		sequenceClaim("replaced", "another is created in its place", CreatedPods, judge.Numbers(n, n-1, n),
 			series.Window{From: StepReleasePod, To: StepReleasePod}, k.sources(manage)),
 	}
@@ -104,10 +117,12 @@ func equals(of string, n int) judge.Cond {
 func (k claimBuilder) ownershipChart() judge.Chart {
 	return judge.Chart{Window: adoptionWindow, Panels: []judge.Panel{
 		{Title: "pods", Unit: "pods", Lines: []judge.Line{
-			{Series: workload.NonTerminatingOf(workload.V1), Label: "by label"}, {Series: OwnedPods, Label: "controlled"}, {Series: workload.StatusReplicasOf(workload.V1), Label: "counted"},
+			{Series: workload.NonTerminatingOf(workload.V1), Label: "by label"}, {Series: OwnedPods, Label: "controlled"},
+			{Series: workload.StatusReplicasOf(workload.V1), Label: "counted"},
 		}},
 		{Title: "pods of the script", Unit: "pods", Lines: []judge.Line{
-			{Series: NonTerminatingOf(RoleForeign), Label: RoleForeign}, {Series: NonTerminatingOf(RoleStray), Label: RoleStray}, {Series: NonTerminatingOf(RoleReleased), Label: RoleReleased},
+			{Series: NonTerminatingOf(RoleForeign), Label: RoleForeign}, {Series: NonTerminatingOf(RoleStray), Label: RoleStray},
+			{Series: NonTerminatingOf(RoleReleased), Label: RoleReleased},
 		}},
 	}}
 }

@@ -25,12 +25,14 @@ func (k claimBuilder) addDeletionClaims(out *judge.Prediction) {
 	n := k.p.Replicas
 	out.Claims = append(out.Claims, k.lifecycleClaims()...)
 	out.Claims = append(out.Claims, k.deletionOrderClaim(),
-		maxValueClaim("no-new-pod", "no pod is created while the owners go", workload.Existing, n, "pods", deletionWindow, k.sources(unmanaged, statusOnly)))
+		maxValueClaim("no-new-pod", "no pod is created while the owners go", workload.Existing, n, "pods",
+			deletionWindow, k.sources(unmanaged, statusOnly)))
 	out.Claims = append(out.Claims, k.leftoverClaims(n)...)
 	out.Claims = append(out.Claims, k.recreationClaims(n)...)
 	out.Claims = append(out.Claims, k.ScalingStepsClaim(series.Window{From: workload.StepUpdate, To: workload.StepQuiet}, 1))
 	out.Chart.Panels = append(out.Chart.Panels, judge.Panel{Title: "objects", Lines: []judge.Line{
-		{Series: DeploymentExists, Label: "Deployment"}, {Series: ReplicaSetCount, Label: "ReplicaSets"}, {Series: OrphanedReplicaSets, Label: "without an owner"},
+		{Series: DeploymentExists, Label: "Deployment"}, {Series: ReplicaSetCount, Label: "ReplicaSets"},
+		{Series: OrphanedReplicaSets, Label: "without an owner"},
 	}})
 	out.Tables = append(out.Tables, k.lifecycleTable())
 }
@@ -59,7 +61,8 @@ func (k claimBuilder) lifecycleClaims() []judge.Claim {
 		PropagationForeground: k.sources(finalizers, waiting, collected, blocking, unfinished),
 		PropagationOrphan:     k.sources(finalizers, orphaning, orphaned, unfinished, statusOnly),
 	}[k.p.Propagation]
-	out := []judge.Claim{sequenceClaim("deployment", "the Deployment goes through exactly these states", DeploymentState, texts(k.p.states(DeploymentState)...), deletionWindow, basis)}
+	out := []judge.Claim{sequenceClaim("deployment", "the Deployment goes through exactly these states",
+		DeploymentState, texts(k.p.states(DeploymentState)...), deletionWindow, basis)}
 	for _, v := range k.Versions {
 		out = append(out, sequenceClaim("replicaset-"+v, "the ReplicaSet of "+v+" goes through exactly these states",
 			ReplicaSetStateOf(v), texts(k.p.states(ReplicaSetStateOf(v))...), deletionWindow, basis))
@@ -82,7 +85,8 @@ func (k claimBuilder) deletionOrderClaim() judge.Claim {
 			"ReplicaSets set free → Deployment", checkOrphaned, k.sources(orphaning, orphaned)},
 	}
 	rule := rules[k.p.Propagation]
-	of := []string{DeploymentExists, ReplicaSetCount, OrphanedReplicaSets, workload.ReplicaSetCountOf(workload.V2), workload.NonTerminatingOf(workload.V2), workload.Existing}
+	of := []string{DeploymentExists, ReplicaSetCount, OrphanedReplicaSets, workload.ReplicaSetCountOf(workload.V2),
+		workload.NonTerminatingOf(workload.V2), workload.Existing}
 	return judge.Claim{
 		ID: "order", Sentence: rule.sentence, Basis: rule.basis,
 		Check: judge.StatePath{
@@ -184,7 +188,8 @@ func (k claimBuilder) leftoverClaims(n int) []judge.Claim {
 		sets, n, basis = 0, 0, k.sources(collected)
 	}
 	left := func(id, units, sentence, of string, n int, basis []string) judge.Claim {
-		return withFormat(workload.FormatWithUnit(units), finalValueClaim(id, sentence, of, series.Number(float64(n)), deletionWindow, basis))
+		return withFormat(workload.FormatWithUnit(units),
+			finalValueClaim(id, sentence, of, series.Number(float64(n)), deletionWindow, basis))
 	}
 	return []judge.Claim{
 		left("left-deployments", "Deployments", "Deployments that are left", DeploymentExists, 0, k.sources(finalizers)),
@@ -201,17 +206,22 @@ func (k claimBuilder) recreationClaims(n int) []judge.Claim {
 		return []judge.Claim{
 			finalValueClaim("new-revision", "created again, the Deployment begins with revision 1: its history went with its ReplicaSets",
 				workload.RevisionOf(workload.V2), series.Number(1), recreationWindow, k.SourceRefs(deployment.RuleRevision)),
-			withFormat(workload.FormatWithUnit("pods"), finalValueClaim("new-pods", "pods of the Deployment that was created again", CreatedPods, series.Number(float64(n)), recreationWindow, k.sources(manage))),
+			withFormat(workload.FormatWithUnit("pods"),
+				finalValueClaim("new-pods", "pods of the Deployment that was created again", CreatedPods,
+					series.Number(float64(n)), recreationWindow, k.sources(manage))),
 		}
 	}
 	var out []judge.Claim
 	for i, v := range k.Versions {
 		out = append(out,
-			finalValueClaim("taken-back-"+v, "created again, the Deployment takes the ReplicaSet of "+v+" back", ReplicaSetStateOf(v), series.Text(controlled), recreationWindow, k.sources(adoption)),
-			finalValueClaim("old-revision-"+v, "with the revision that it had", workload.RevisionOf(v), series.Number(float64(i+1)), recreationWindow, k.SourceRefs(deployment.RuleRevision)),
+			finalValueClaim("taken-back-"+v, "created again, the Deployment takes the ReplicaSet of "+v+" back",
+				ReplicaSetStateOf(v), series.Text(controlled), recreationWindow, k.sources(adoption)),
+			finalValueClaim("old-revision-"+v, "with the revision that it had", workload.RevisionOf(v),
+				series.Number(float64(i+1)), recreationWindow, k.SourceRefs(deployment.RuleRevision)),
 		)
 	}
-	return append(out, sequenceClaim("old-pods", "and no pod is created or deleted for that", workload.Existing, judge.Numbers(n), recreationWindow,
+	return append(out, sequenceClaim("old-pods", "and no pod is created or deleted for that", workload.Existing,
+		judge.Numbers(n), recreationWindow,
 		append(k.sources(manage), k.SourceRefs(deployment.RuleTemplate)...)))
 }
 

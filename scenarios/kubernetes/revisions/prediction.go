@@ -96,17 +96,20 @@ func (k claimBuilder) revisionClaims(h history) []judge.Claim {
 	var out []judge.Claim
 	for _, v := range k.Versions {
 		out = append(out, sequenceClaim("revisions-"+v, "the ReplicaSet of "+v+" has exactly these revisions, 0 while there is none",
-			workload.RevisionOf(v), judge.Numbers(h.numbers(v)...), FullWindow, k.SourceRefs(deployment.RuleRevision, deployment.RuleCleanup)))
+			workload.RevisionOf(v), judge.Numbers(h.numbers(v)...), FullWindow,
+			k.SourceRefs(deployment.RuleRevision, deployment.RuleCleanup)))
 	}
 	var newest []string
 	for _, n := range h.deploymentRevisions() {
 		newest = append(newest, strconv.Itoa(n))
 	}
-	out = append(out, sequenceClaim("revisions", "the Deployment has exactly these revisions", workload.Revision, texts(newest...), FullWindow,
+	out = append(out, sequenceClaim("revisions", "the Deployment has exactly these revisions", workload.Revision,
+		texts(newest...), FullWindow,
 		k.SourceRefs(deployment.RuleRevision)))
 	for _, r := range h.end.Revisions() {
 		if len(r.Past) > 0 {
-			out = append(out, finalValueClaim("past-"+r.Template, "the numbers that the ReplicaSet of "+r.Template+" had before are kept in its annotation revision-history",
+			out = append(out, finalValueClaim("past-"+r.Template,
+				"the numbers that the ReplicaSet of "+r.Template+" had before are kept in its annotation revision-history",
 				RevisionHistoryOf(r.Template), series.Text(join(r.Past)), FullWindow, k.sources(past)))
 		}
 	}

@@ -68,7 +68,8 @@ func (Scenario) Check(params any, _ map[string]string) error {
 		return err
 	}
 	if p.Action == ActionDelete && p.RevisionHistoryLimit == 0 {
-		return scenario.NewFieldError("revisionHistoryLimit", "0 leaves no old ReplicaSet whose end could be looked at, expected at least 1")
+		return scenario.NewFieldError("revisionHistoryLimit",
+			"0 leaves no old ReplicaSet whose end could be looked at, expected at least 1")
 	}
 	if p.Replicas == 0 && !p.undoes() {
 		return scenario.NewFieldError("replicas", "%s is about pods, expected at least 1", p.Action)

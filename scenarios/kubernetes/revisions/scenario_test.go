@@ -37,12 +37,16 @@ func forEachCase(yield func(name, version string, p *revisions.Params)) {
 			for _, limit := range []int{0, 1, 2, 10} {
 				for _, replicas := range []int{0, 1, 3} {
 					for _, to := range []int{1, 3, 7} {
-						for _, propagation := range []string{revisions.PropagationBackground, revisions.PropagationForeground, revisions.PropagationOrphan} {
+						for _, propagation := range []string{revisions.PropagationBackground,
+							revisions.PropagationForeground, revisions.PropagationOrphan} {
 							p := params(func(p *revisions.Params) {
-								p.Action, p.RevisionHistoryLimit, p.Replicas, p.ToRevision, p.Propagation = act, limit, replicas, to, propagation
+								p.Action, p.RevisionHistoryLimit, p.Replicas, p.ToRevision, p.Propagation = act,
+									limit, replicas, to, propagation
 							})
 							if check(p) == nil {
-								yield(fmt.Sprintf("%s: %s, limit %d, %d replicas, to %d, %s", version, act, limit, replicas, to, propagation), version, p)
+								yield(fmt.Sprintf("%s: %s, limit %d, %d replicas, to %d, %s", version, act,
+									limit, replicas, to, propagation),
+									version, p)
 							}
 						}
 					}
@@ -100,17 +104,27 @@ func TestUndoRevisionNumbers(t *testing.T) {
 		kept           [3]string
 		greatestNumber string
 	}{
-		{revisions.ActionUndo, 10, 1, success, "0 → 1", "0 → 2 → 4", "0 → 3", "1 → 2 → 3 → 4", [3]string{kept, kept, kept}, "highest exactly 3 ReplicaSets"},
-		{revisions.ActionUndo, 2, 1, success, "0 → 1", "0 → 2 → 4", "0 → 3", "1 → 2 → 3 → 4", [3]string{kept, kept, kept}, "highest exactly 3 ReplicaSets"},
-		{revisions.ActionUndo, 1, 1, success, "0 → 1 → 0", "0 → 2 → 4", "0 → 3", "1 → 2 → 3 → 4", [3]string{removed, kept, kept}, "highest exactly 3 ReplicaSets"},
-		{revisions.ActionUndo, 0, 1, none, "0 → 1 → 0", "0 → 2 → 0", "0 → 3", "1 → 2 → 3", [3]string{removed, removed, kept}, "highest exactly 2 ReplicaSets"},
-		{revisions.ActionUndoTo, 10, 1, success, "0 → 1 → 4", "0 → 2", "0 → 3", "1 → 2 → 3 → 4", [3]string{kept, kept, kept}, "highest exactly 3 ReplicaSets"},
-		{revisions.ActionUndoTo, 1, 1, missing, "0 → 1 → 0", "0 → 2", "0 → 3", "1 → 2 → 3", [3]string{removed, kept, kept}, "highest exactly 3 ReplicaSets"},
-		{revisions.ActionUndoTo, 0, 1, missing, "0 → 1 → 0", "0 → 2 → 0", "0 → 3", "1 → 2 → 3", [3]string{removed, removed, kept}, "highest exactly 2 ReplicaSets"},
-		{revisions.ActionUndoTo, 10, 3, "skipped rollback (current template already matches revision 3)", "0 → 1", "0 → 2", "0 → 3", "1 → 2 → 3",
+		{revisions.ActionUndo, 10, 1, success, "0 → 1", "0 → 2 → 4", "0 → 3", "1 → 2 → 3 → 4",
+			[3]string{kept, kept, kept}, "highest exactly 3 ReplicaSets"},
+		{revisions.ActionUndo, 2, 1, success, "0 → 1", "0 → 2 → 4", "0 → 3", "1 → 2 → 3 → 4", [3]string{kept, kept, kept},
+			"highest exactly 3 ReplicaSets"},
+		{revisions.ActionUndo, 1, 1, success, "0 → 1 → 0", "0 → 2 → 4", "0 → 3", "1 → 2 → 3 → 4",
+			[3]string{removed, kept, kept}, "highest exactly 3 ReplicaSets"},
+		{revisions.ActionUndo, 0, 1, none, "0 → 1 → 0", "0 → 2 → 0", "0 → 3", "1 → 2 → 3", [3]string{removed, removed, kept},
+			"highest exactly 2 ReplicaSets"},
+		{revisions.ActionUndoTo, 10, 1, success, "0 → 1 → 4", "0 → 2", "0 → 3", "1 → 2 → 3 → 4",
+			[3]string{kept, kept, kept}, "highest exactly 3 ReplicaSets"},
+		{revisions.ActionUndoTo, 1, 1, missing, "0 → 1 → 0", "0 → 2", "0 → 3", "1 → 2 → 3", [3]string{removed, kept, kept},
+			"highest exactly 3 ReplicaSets"},
+		{revisions.ActionUndoTo, 0, 1, missing, "0 → 1 → 0", "0 → 2 → 0", "0 → 3", "1 → 2 → 3",
+			[3]string{removed, removed, kept}, "highest exactly 2 ReplicaSets"},
+		{revisions.ActionUndoTo, 10, 3, "skipped rollback (current template already matches revision 3)",
+			"0 → 1", "0 → 2", "0 → 3", "1 → 2 → 3",
 			[3]string{kept, kept, kept}, "highest exactly 3 ReplicaSets"},
 	} {
-		p := predict(t, "v1.37.2", params(func(p *revisions.Params) { p.Action, p.RevisionHistoryLimit, p.ToRevision = c.act, c.limit, c.to }))
+		p := predict(t, "v1.37.2", params(func(p *revisions.Params) {
+			p.Action, p.RevisionHistoryLimit, p.ToRevision = c.act, c.limit, c.to
+		}))
 		for id, want := range map[string]string{
 			"answer": c.answer, "revisions-v1": c.v1, "revisions-v2": c.v2, "revisions-v3": c.v3, "revisions": c.deployment,
 			"kept-v1": c.kept[0], "kept-v2": c.kept[1], "kept-v3": c.kept[2], "most-kept": c.greatestNumber,
@@ -137,13 +151,19 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 		change func(*revisions.Params)
 		want   string
 	}{
-		"the defaults":        {nil, ""},
-		"undo without pods":   {func(p *revisions.Params) { p.Replicas = 0 }, ""},
-		"adopt without pods":  {func(p *revisions.Params) { p.Action, p.Replicas = revisions.ActionAdopt, 0 }, "replicas: adopt is about pods, expected at least 1"},
-		"delete without pods": {func(p *revisions.Params) { p.Action, p.Replicas = revisions.ActionDelete, 0 }, "replicas: delete is about pods, expected at least 1"},
-		"an unknown act":      {func(p *revisions.Params) { p.Action = "undoto" }, `act: "undoto" is unknown, expected undo | undo-to | adopt | delete, did you mean "undo-to"?`},
-		"revision 0":          {func(p *revisions.Params) { p.ToRevision = 0 }, "toRevision: 0 is too small, expected 1 to 1000"},
-		"an unknown policy":   {func(p *revisions.Params) { p.Propagation = "orphans" }, `propagation: "orphans" is unknown, expected background | foreground | orphan, did you mean "orphan"?`},
+		"the defaults":      {nil, ""},
+		"undo without pods": {func(p *revisions.Params) { p.Replicas = 0 }, ""},
+		"adopt without pods": {func(p *revisions.Params) {
+			p.Action, p.Replicas = revisions.ActionAdopt, 0
+		}, "replicas: adopt is about pods, expected at least 1"},
+		"delete without pods": {func(p *revisions.Params) {
+			p.Action, p.Replicas = revisions.ActionDelete, 0
+		}, "replicas: delete is about pods, expected at least 1"},
+		"an unknown act": {func(p *revisions.Params) { p.Action = "undoto" },
+			`act: "undoto" is unknown, expected undo | undo-to | adopt | delete, did you mean "undo-to"?`},
+		"revision 0": {func(p *revisions.Params) { p.ToRevision = 0 }, "toRevision: 0 is too small, expected 1 to 1000"},
+		"an unknown policy": {func(p *revisions.Params) { p.Propagation = "orphans" },
+			`propagation: "orphans" is unknown, expected background | foreground | orphan, did you mean "orphan"?`},
 		"a deadline too early": {func(p *revisions.Params) { p.ProgressDeadlineSeconds, p.MinReadySeconds = 5, 5 },
 			"progressDeadlineSeconds: 5 is no deadline, expected more than minReadySeconds, which is 5"},
 	} {

@@ -32,7 +32,8 @@ type scriptRun struct {
 // Script deploys v1 and runs the selected action.
 func (s Scenario) Script(ctx context.Context, params any, st *driver.Driver) error {
 	p := params.(*Params)
-	run := &scriptRun{workload.DeploymentScript{Deployment: p.DeploymentParams, Driver: st}, p, 2*s.ExpectedDuration(params) + workload.ControllerTimeout}
+	run := &scriptRun{workload.DeploymentScript{Deployment: p.DeploymentParams, Driver: st}, p,
+		2*s.ExpectedDuration(params) + workload.ControllerTimeout}
 	actions := []workload.Action{func(ctx context.Context) error { return run.Deploy(ctx, workload.V1) }}
 	switch p.Action {
 	case ActionAdopt:

@@ -47,19 +47,25 @@ const (
 // definitions defines the series that only this scenario uses.
 func definitions(versions []string) []series.Definition {
 	defs := []series.Definition{
-		{Name: KubectlOutput, Doc: "answers of kubectl rollout undo", Log: &series.FromLog{Component: kubectl, Match: regexp.MustCompile(`.+`)}},
+		{Name: KubectlOutput, Doc: "answers of kubectl rollout undo",
+			Log: &series.FromLog{Component: kubectl, Match: regexp.MustCompile(`.+`)}},
 		defineState(DeploymentState, "the Deployment, with its finalizers", workload.Deployments, func(v *series.View) (string, bool) {
 			return there, v.Metadata.Name == workload.ObjectName
 		}),
-		count(DeploymentExists, "Deployments", workload.Deployments, func(v *series.View) bool { return v.Metadata.Name == workload.ObjectName }),
-		count(OrphanedReplicaSets, "ReplicaSets that no Deployment controls", workload.ReplicaSets, func(v *series.View) bool { return !isControlledBy(v, "Deployment") }),
+		count(DeploymentExists, "Deployments", workload.Deployments, func(v *series.View) bool {
+			return v.Metadata.Name == workload.ObjectName
+		}),
+		count(OrphanedReplicaSets, "ReplicaSets that no Deployment controls", workload.ReplicaSets,
+			func(v *series.View) bool { return !isControlledBy(v, "Deployment") }),
 		count(OwnedPods, "pods that a ReplicaSet controls", workload.Pods, isOwned),
 		count(CreatedPods, "pods that a ReplicaSet controls and created", workload.Pods, isCreatedByReplicaSet),
 	}
 	for _, role := range []string{RoleForeign, RoleStray, RoleReleased} {
 		defs = append(defs,
-			count(NonTerminatingOf(role), role+" pods that do not terminate", workload.Pods, func(v *series.View) bool { return alive(v) && hasRole(v, role) }),
-			count(OwnedOf(role), role+" pods that a ReplicaSet controls", workload.Pods, func(v *series.View) bool { return isOwned(v) && hasRole(v, role) }),
+			count(NonTerminatingOf(role), role+" pods that do not terminate", workload.Pods,
+				func(v *series.View) bool { return alive(v) && hasRole(v, role) }),
+			count(OwnedOf(role), role+" pods that a ReplicaSet controls", workload.Pods,
+				func(v *series.View) bool { return isOwned(v) && hasRole(v, role) }),
 		)
 	}
 	var sets []string
@@ -67,38 +73,42 @@ func definitions(versions []string) []series.Definition {
 		sets = append(sets, workload.ReplicaSetCountOf(version))
 		defs = append(defs, defineReplicaSetState(version), defineRevisionHistory(version))
 	}
-	return append(defs, series.Definition{Name: ReplicaSetCount, Unit: "ReplicaSets", Doc: "ReplicaSets of all versions", Derive: &series.Derived{
-		Inputs: sets, Value: sum,
-	}})
+	return append(defs, series.Definition{Name: ReplicaSetCount, Unit: "ReplicaSets", Doc: "ReplicaSets of all versions",
+		Derive: &series.Derived{
+			Inputs: sets, Value: sum,
+		}})
 }
 
 func defineReplicaSetState(version string) series.Definition {
-	return defineState(ReplicaSetStateOf(version), "the ReplicaSet of "+version+", its owner and its finalizers", workload.ReplicaSets, func(v *series.View) (string, bool) {
-		state := ownerless
-		if isControlledBy(v, "Deployment") {
-			state = controlled
-		}
-		return state, v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version
-	})
+	return defineState(ReplicaSetStateOf(version), "the ReplicaSet of "+version+", its owner and its finalizers",
+		workload.ReplicaSets, func(v *series.View) (string, bool) {
+			state := ownerless
+			if isControlledBy(v, "Deployment") {
+				state = controlled
+			}
+			return state, v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version
+		})
 }
 
 func defineRevisionHistory(version string) series.Definition {
-	return series.Definition{Name: RevisionHistoryOf(version), Doc: "former revisions of the ReplicaSet of " + version, Object: &series.FromObject{
-		Resource: workload.ReplicaSets, Value: func(v *series.View) (series.Value, bool) {
-			past := v.Metadata.Annotations[revisionHistoryAnnotation]
-			return series.Text(past), past != "" && v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version
-		},
-	}}
+	return series.Definition{Name: RevisionHistoryOf(version), Doc: "former revisions of the ReplicaSet of " + version,
+		Object: &series.FromObject{
+			Resource: workload.ReplicaSets, Value: func(v *series.View) (series.Value, bool) {
+				past := v.Metadata.Annotations[revisionHistoryAnnotation]
+				return series.Text(past), past != "" && v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version
+			},
+		}}
 }
 
 // defineState defines a series with one object's state and finalizers, from its creation to its
 // deletion.
 func defineState(name, doc, resource string, state func(*series.View) (string, bool)) series.Definition {
 	end := series.Text(gone)
-	return series.Definition{Name: name, Doc: doc, Object: &series.FromObject{Resource: resource, Deleted: &end, Value: func(v *series.View) (series.Value, bool) {
-		text, ok := state(v)
-		return series.Text(withFinalizers(text, v.Metadata.Finalizers...)), ok
-	}}}
+	return series.Definition{Name: name, Doc: doc,
+		Object: &series.FromObject{Resource: resource, Deleted: &end, Value: func(v *series.View) (series.Value, bool) {
+			text, ok := state(v)
+			return series.Text(withFinalizers(text, v.Metadata.Finalizers...)), ok
+		}}}
 }
 
 func withFinalizers(state string, finalizers ...string) string {
@@ -106,9 +116,10 @@ func withFinalizers(state string, finalizers ...string) string {
 }
 
 func count(name, doc, resource string, counts func(*series.View) bool) series.Definition {
-	return series.Definition{Name: name, Doc: doc, Sum: &series.SumOfObjects{Resource: resource, Value: func(v *series.View) (float64, bool) {
-		return 1, counts(v)
-	}}}
+	return series.Definition{Name: name, Doc: doc,
+		Sum: &series.SumOfObjects{Resource: resource, Value: func(v *series.View) (float64, bool) {
+			return 1, counts(v)
+		}}}
 }
 
 func alive(v *series.View) bool { return v.Metadata.DeletionTimestamp == "" }

@@ -64,55 +64,80 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 		alter     func(*editableRecording)
 		claim     string
 	}{
-		"undo leaves the old number":          {limit10, func(tp *editableRecording) { tp.number(workload.V2, "4", "2") }, "revisions-v2"},
-		"undo gives a number that is taken":   {limit10, func(tp *editableRecording) { tp.number(workload.V2, "4", "3") }, "revisions-v2"},
-		"the Deployment keeps its number":     {limit10, func(tp *editableRecording) { tp.deploymentNumber("4", "3") }, "revisions"},
-		"the old number is forgotten":         {limit10, func(tp *editableRecording) { tp.annotate(workload.V2, revisionHistoryAnnotation, "3") }, "past-v2"},
-		"a ReplicaSet goes that is kept":      {limit10, func(tp *editableRecording) { tp.remove(workload.V1, workload.StepSettle) }, "kept-v1"},
-		"the current ReplicaSet goes":         {limit10, func(tp *editableRecording) { tp.remove(workload.V2, workload.StepQuiet) }, "current-stays"},
-		"the current one goes, in time":       {limit0, func(tp *editableRecording) { tp.remove(workload.V3, revisions.StepUndo) }, "current-stays"},
-		"a ReplicaSet stays that must go":     {limit1, func(tp *editableRecording) { tp.keep(workload.V1) }, "kept-v1"},
-		"its number stays with it":            {limit1, func(tp *editableRecording) { tp.keep(workload.V1) }, "revisions-v1"},
-		"a ReplicaSet goes too early":         {limit1, func(tp *editableRecording) { tp.removeEarly(workload.V1, revisions.StepUpdateToV3) }, "most-kept"},
-		"one ReplicaSet too many is kept":     {limit0, func(tp *editableRecording) { tp.keep(workload.V1) }, "most-kept"},
-		"undo says that there was nothing":    {limit10, func(tp *editableRecording) { tp.setKubectlOutput(`no rollout history found for deployment "drill"`) }, "answer"},
+		"undo leaves the old number":        {limit10, func(tp *editableRecording) { tp.number(workload.V2, "4", "2") }, "revisions-v2"},
+		"undo gives a number that is taken": {limit10, func(tp *editableRecording) { tp.number(workload.V2, "4", "3") }, "revisions-v2"},
+		"the Deployment keeps its number":   {limit10, func(tp *editableRecording) { tp.deploymentNumber("4", "3") }, "revisions"},
+		"the old number is forgotten": {limit10, func(tp *editableRecording) {
+			tp.annotate(workload.V2, revisionHistoryAnnotation, "3")
+		}, "past-v2"},
+		"a ReplicaSet goes that is kept": {limit10, func(tp *editableRecording) { tp.remove(workload.V1, workload.StepSettle) }, "kept-v1"},
+		"the current ReplicaSet goes": {limit10, func(tp *editableRecording) { tp.remove(workload.V2, workload.StepQuiet) },
+			"current-stays"},
+		"the current one goes, in time": {limit0, func(tp *editableRecording) { tp.remove(workload.V3, revisions.StepUndo) },
+			"current-stays"},
+		"a ReplicaSet stays that must go": {limit1, func(tp *editableRecording) { tp.keep(workload.V1) }, "kept-v1"},
+		"its number stays with it":        {limit1, func(tp *editableRecording) { tp.keep(workload.V1) }, "revisions-v1"},
+		"a ReplicaSet goes too early": {limit1, func(tp *editableRecording) {
+			tp.removeEarly(workload.V1, revisions.StepUpdateToV3)
+		}, "most-kept"},
+		"one ReplicaSet too many is kept": {limit0, func(tp *editableRecording) { tp.keep(workload.V1) }, "most-kept"},
+		"undo says that there was nothing": {limit10, func(tp *editableRecording) {
+			tp.setKubectlOutput(`no rollout history found for deployment "drill"`)
+		}, "answer"},
 		"undo says that it did what it could": {limit0, func(tp *editableRecording) { tp.setKubectlOutput("rolled back") }, "answer"},
 		"a size jumps":                        {limit10, func(tp *editableRecording) { tp.resize(workload.V3, 7) }, "moves"},
 		"a number changes in the quiet time":  {limit10, func(tp *editableRecording) { tp.changeRevisionInQuietPeriod("5") }, "quiet"},
 
-		"a foreign pod is deleted":          {adopt, func(tp *editableRecording) { tp.deletePod(revisions.RoleForeign, workload.StepQuiet) }, "foreign-stays"},
-		"a foreign pod is adopted":          {adopt, func(tp *editableRecording) { tp.own(revisions.RoleForeign) }, "foreign-free"},
-		"a foreign pod is counted":          {adopt, func(tp *editableRecording) { tp.setStatusReplicas(revisions.StepCreateForeignPod, 3) }, "foreign-uncounted"},
-		"a foreign pod is counted later":    {adopt, func(tp *editableRecording) { tp.setStatusReplicas(revisions.StepReleasePod, 3) }, "counted"},
-		"a foreign pod is never ready":      {adopt, func(tp *editableRecording) { tp.unready(revisions.RoleForeign) }, "foreign-ready"},
-		"a stray pod is not adopted":        {adopt, func(tp *editableRecording) { tp.disown(revisions.RoleStray) }, "stray-adopted"},
-		"a stray pod stays":                 {adopt, func(tp *editableRecording) { tp.keepPod(revisions.RoleStray) }, "stray-goes"},
-		"one pod too many stays":            {adopt, func(tp *editableRecording) { tp.keepPod(revisions.RoleStray) }, "owned"},
-		"another pod goes for the stray":    {adopt, func(tp *editableRecording) { tp.deletePod("", revisions.StepCreateStrayPod) }, "own-stay"},
-		"a released pod keeps its owner":    {adopt, func(tp *editableRecording) { tp.own(revisions.RoleReleased) }, "released"},
-		"a released pod is deleted":         {adopt, func(tp *editableRecording) { tp.deletePod(revisions.RoleReleased, workload.StepQuiet) }, "released-stays"},
+		"a foreign pod is deleted": {adopt, func(tp *editableRecording) {
+			tp.deletePod(revisions.RoleForeign, workload.StepQuiet)
+		}, "foreign-stays"},
+		"a foreign pod is adopted": {adopt, func(tp *editableRecording) { tp.own(revisions.RoleForeign) }, "foreign-free"},
+		"a foreign pod is counted": {adopt, func(tp *editableRecording) {
+			tp.setStatusReplicas(revisions.StepCreateForeignPod, 3)
+		}, "foreign-uncounted"},
+		"a foreign pod is counted later": {adopt, func(tp *editableRecording) {
+			tp.setStatusReplicas(revisions.StepReleasePod, 3)
+		}, "counted"},
+		"a foreign pod is never ready": {adopt, func(tp *editableRecording) { tp.unready(revisions.RoleForeign) }, "foreign-ready"},
+		"a stray pod is not adopted":   {adopt, func(tp *editableRecording) { tp.disown(revisions.RoleStray) }, "stray-adopted"},
+		"a stray pod stays":            {adopt, func(tp *editableRecording) { tp.keepPod(revisions.RoleStray) }, "stray-goes"},
+		"one pod too many stays":       {adopt, func(tp *editableRecording) { tp.keepPod(revisions.RoleStray) }, "owned"},
+		"another pod goes for the stray": {adopt, func(tp *editableRecording) {
+			tp.deletePod("", revisions.StepCreateStrayPod)
+		}, "own-stay"},
+		"a released pod keeps its owner": {adopt, func(tp *editableRecording) { tp.own(revisions.RoleReleased) }, "released"},
+		"a released pod is deleted": {adopt, func(tp *editableRecording) {
+			tp.deletePod(revisions.RoleReleased, workload.StepQuiet)
+		}, "released-stays"},
 		"a released pod is not replaced":    {adopt, func(tp *editableRecording) { tp.withoutReplacement() }, "replaced"},
 		"an owned pod is not ready":         {adopt, func(tp *editableRecording) { tp.unready("") }, "final-ready"},
 		"an owned pod vanishes at the end":  {adopt, func(tp *editableRecording) { tp.deletePod("", workload.StepQuiet) }, "final-existing"},
 		"the Deployment scales for a stray": {adopt, func(tp *editableRecording) { tp.resize(workload.V1, 3) }, "size"},
 
-		"a pod goes before its ReplicaSet":      {background, func(tp *editableRecording) { tp.deletePodBeforeReplicaSet(workload.V2) }, "order"},
-		"a ReplicaSet goes before its owner":    {background, func(tp *editableRecording) { tp.remove(workload.V2, revisions.StepDelete) }, "order"},
-		"a pod outlives its owner for good":     {background, func(tp *editableRecording) { tp.dropPodDeletion() }, "left-pods"},
-		"a ReplicaSet outlives its owner":       {background, func(tp *editableRecording) { tp.keep(workload.V1) }, "left-replicasets"},
-		"a pod outlives its owner":              {foreground, func(tp *editableRecording) { tp.deletePodAfterReplicaSet(workload.V2) }, "order"},
-		"the Deployment goes first":             {foreground, func(tp *editableRecording) { tp.deleteDeploymentFirst() }, "order"},
-		"no finalizer holds the Deployment":     {foreground, func(tp *editableRecording) { tp.unhold(workload.Deployments) }, "deployment"},
-		"no finalizer holds the ReplicaSet":     {foreground, func(tp *editableRecording) { tp.unhold(workload.ReplicaSets) }, "replicaset-v2"},
-		"a dying ReplicaSet makes a pod":        {foreground, func(tp *editableRecording) { tp.addPodDuringDeletion() }, "no-new-pod"},
-		"an orphan goes":                        {orphan, func(tp *editableRecording) { tp.remove(workload.V1, workload.StepQuiet) }, "left-replicasets"},
-		"an orphan goes with the Deployment":    {orphan, func(tp *editableRecording) { tp.remove(workload.V1, revisions.StepDelete) }, "order"},
-		"an orphan still has its owner":         {orphan, func(tp *editableRecording) { tp.ownSets() }, "order"},
-		"an orphan's owner is gone and named":   {orphan, func(tp *editableRecording) { tp.ownSets() }, "replicaset-v1"},
-		"the orphans' pods lose their owner":    {orphan, func(tp *editableRecording) { tp.disownAll() }, "left-owned"},
-		"an orphan's pod goes":                  {orphan, func(tp *editableRecording) { tp.deletePod("", workload.StepQuiet) }, "left-pods"},
-		"an orphan is not taken back":           {orphan, func(tp *editableRecording) { tp.keepOrphaned() }, "taken-back-v2"},
-		"an orphan gets another number":         {orphan, func(tp *editableRecording) { tp.annotate(workload.V2, revisionAnnotation, "3") }, "old-revision-v2"},
+		"a pod goes before its ReplicaSet": {background, func(tp *editableRecording) { tp.deletePodBeforeReplicaSet(workload.V2) },
+			"order"},
+		"a ReplicaSet goes before its owner": {background, func(tp *editableRecording) {
+			tp.remove(workload.V2, revisions.StepDelete)
+		}, "order"},
+		"a pod outlives its owner for good": {background, func(tp *editableRecording) { tp.dropPodDeletion() }, "left-pods"},
+		"a ReplicaSet outlives its owner":   {background, func(tp *editableRecording) { tp.keep(workload.V1) }, "left-replicasets"},
+		"a pod outlives its owner":          {foreground, func(tp *editableRecording) { tp.deletePodAfterReplicaSet(workload.V2) }, "order"},
+		"the Deployment goes first":         {foreground, func(tp *editableRecording) { tp.deleteDeploymentFirst() }, "order"},
+		"no finalizer holds the Deployment": {foreground, func(tp *editableRecording) { tp.unhold(workload.Deployments) }, "deployment"},
+		"no finalizer holds the ReplicaSet": {foreground, func(tp *editableRecording) { tp.unhold(workload.ReplicaSets) }, "replicaset-v2"},
+		"a dying ReplicaSet makes a pod":    {foreground, func(tp *editableRecording) { tp.addPodDuringDeletion() }, "no-new-pod"},
+		"an orphan goes":                    {orphan, func(tp *editableRecording) { tp.remove(workload.V1, workload.StepQuiet) }, "left-replicasets"},
+		"an orphan goes with the Deployment": {orphan, func(tp *editableRecording) {
+			tp.remove(workload.V1, revisions.StepDelete)
+		}, "order"},
+		"an orphan still has its owner":       {orphan, func(tp *editableRecording) { tp.ownSets() }, "order"},
+		"an orphan's owner is gone and named": {orphan, func(tp *editableRecording) { tp.ownSets() }, "replicaset-v1"},
+		"the orphans' pods lose their owner":  {orphan, func(tp *editableRecording) { tp.disownAll() }, "left-owned"},
+		"an orphan's pod goes":                {orphan, func(tp *editableRecording) { tp.deletePod("", workload.StepQuiet) }, "left-pods"},
+		"an orphan is not taken back":         {orphan, func(tp *editableRecording) { tp.keepOrphaned() }, "taken-back-v2"},
+		"an orphan gets another number": {orphan, func(tp *editableRecording) {
+			tp.annotate(workload.V2, revisionAnnotation, "3")
+		}, "old-revision-v2"},
 		"a pod is made for the one taken back":  {orphan, func(tp *editableRecording) { tp.addPodAfterRecreation() }, "old-pods"},
 		"the Deployment begins with its number": {background, func(tp *editableRecording) { tp.numberLater("3") }, "new-revision"},
 	} {

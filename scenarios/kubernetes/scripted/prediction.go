@@ -32,10 +32,12 @@ func (b base) Predict(in scenario.Input) (judge.Prediction, error) {
 		out.Claims = append(out.Claims, l.claims(i)...)
 		floor, lower = min(floor, l.minReady), min(lower, l.lowestReady())
 	}
-	out.Claims = append(out.Claims, workload.QuietClaim(podCountsCheck{want: c.podCounts()}.Series(), in.Params.(scenarioParams).scriptParams().Quiet.Std()))
+	out.Claims = append(out.Claims,
+		workload.QuietClaim(podCountsCheck{want: c.podCounts()}.Series(), in.Params.(scenarioParams).scriptParams().Quiet.Std()))
 	out.Definitions = append(out.Definitions, workload.OutageDefinition(), series.Definition{
 		Name: workload.Shortfall, Unit: "pods", Doc: "ready pods that are missing below the lower fence",
-		Derive: &series.Derived{Inputs: []string{workload.Ready}, Value: func(in []float64) float64 { return max(0, float64(floor)-in[0]) }},
+		Derive: &series.Derived{Inputs: []string{workload.Ready},
+			Value: func(in []float64) float64 { return max(0, float64(floor)-in[0]) }},
 	})
 	guard := func(id string, worst int) judge.Guard {
 		return judge.Guard{ID: id, Sentence: b.Guards()[id], Basis: []string{"the ready pods of all versions"}, Series: id,
@@ -64,7 +66,8 @@ func (l phase) claims(i int) []judge.Claim {
 	return []judge.Claim{
 		{ID: id + "-answer", Sentence: "ready and existing pods when the controller has answered the move, before any becomes ready",
 			Basis: basis, Check: podCountsCheck{l.afterMove, series.Window{From: steps.From, To: steps.From}}},
-		{ID: id + "-rest", Sentence: "ready and existing pods when all are ready that can be", Basis: basis, Check: podCountsCheck{l.settled, steps}},
+		{ID: id + "-rest", Sentence: "ready and existing pods when all are ready that can be", Basis: basis,
+			Check: podCountsCheck{l.settled, steps}},
 	}
 }
 

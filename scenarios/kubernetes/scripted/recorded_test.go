@@ -29,6 +29,7 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 	enginetest.AssertTamperingBreaks(t, "the scaling takes no pod", short, podsStand("5 scale 10"), "5-scale-10-answer")
 	enginetest.AssertTamperingBreaks(t, "the good pod is there", stuck, podsStand("1 bad update"), "2-roll-back-rest")
 	enginetest.AssertTamperingBreaks(t, "another surge", short, func(tp *enginetest.Recording) {
-		tp.Set(tp.Find(workload.ReplicaSets, 0, func(_ *recording.Object, v *series.View) bool { return *v.Spec.Replicas == 5 }), 9, "spec", "replicas")
+		tp.Set(tp.Find(workload.ReplicaSets, 0, func(_ *recording.Object, v *series.View) bool { return *v.Spec.Replicas == 5 }),
+			9, "spec", "replicas")
 	}, "moves")
 }

@@ -97,5 +97,6 @@ func (base) ExpectedDuration(params any) time.Duration {
 	s := params.(scenarioParams)
 	_, pod := s.size()
 	p := s.scriptParams()
-	return 3*time.Second + p.Quiet.Std() + time.Duration(len(p.Script))*(3*time.Second+4*(pod+p.Startup.Std())+workload.EstimatePodTime(maxReplicas(s)))
+	return 3*time.Second + p.Quiet.Std() +
+		time.Duration(len(p.Script))*(3*time.Second+4*(pod+p.Startup.Std())+workload.EstimatePodTime(maxReplicas(s)))
 }

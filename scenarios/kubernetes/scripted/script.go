@@ -34,7 +34,8 @@ func (base) Script(ctx context.Context, params any, st *driver.Driver) error {
 	s := params.(scenarioParams)
 	_, pod := s.size()
 	startup := s.scriptParams().Startup.Std()
-	r := scriptRun{s.actor(st), st, c.versions, startup, workload.ControllerTimeout + time.Duration(maxReplicas(s))*(pod+startup+time.Second)}
+	r := scriptRun{s.actor(st), st, c.versions, startup,
+		workload.ControllerTimeout + time.Duration(maxReplicas(s))*(pod+startup+time.Second)}
 	if err := r.Deploy(ctx, workload.V1); err != nil {
 		return err
 	}

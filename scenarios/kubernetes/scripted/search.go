@@ -56,7 +56,8 @@ func (s Search) Run(ctx context.Context, moves int) explore.Result[string, Fault
 			for _, m := range s.moves(s.simulateReleases(from.script)[0]) {
 				script := append(slices.Clone(from.script), m.String())
 				if on := s.simulateReleases(script); on != nil {
-					out = append(out, explore.Transition[state, string, FaultKind]{Move: m.String(), To: state{script, stateKey(on)}, Found: s.faults(on)})
+					out = append(out, explore.Transition[state, string, FaultKind]{Move: m.String(),
+						To: state{script, stateKey(on)}, Found: s.faults(on)})
 				}
 			}
 			return out
@@ -67,7 +68,8 @@ func (s Search) Run(ctx context.Context, moves int) explore.Result[string, Fault
 
 func (s Search) moves(c *simulation) []move {
 	n, _ := s.Params.(scenarioParams).size()
-	return append([]move{{verb: MoveUpdate}, {verb: MoveBadUpdate}, {verb: MoveRollBack}, {MoveScale, n + (n+1)/2}, {MoveScale, n}, {MoveScale, n / 2}, {verb: MoveBreak}}, c.extraMoves()...)
+	return append([]move{{verb: MoveUpdate}, {verb: MoveBadUpdate}, {verb: MoveRollBack}, {MoveScale, n + (n+1)/2},
+		{MoveScale, n}, {MoveScale, n / 2}, {verb: MoveBreak}}, c.extraMoves()...)
 }
 
 // simulateReleases simulates the script on each release. It returns nil if a move is impossible.
@@ -108,9 +110,11 @@ func (s Search) faults(on []*simulation) []FaultKind {
 	}
 	before := s.controllerFaults(old)
 	out = slices.DeleteFunc(out, func(k FaultKind) bool {
-		return k.What == FaultStuck && old.phaseFromEnd(0).isStuck() || slices.ContainsFunc(before, func(b FaultKind) bool { return b.What == k.What })
+		return k.What == FaultStuck && old.phaseFromEnd(0).isStuck() ||
+			slices.ContainsFunc(before, func(b FaultKind) bool { return b.What == k.What })
 	})
-	if l := c.phaseFromEnd(0); !slices.Equal(old.phaseFromEnd(0).settled, l.settled) && slices.Equal(old.phaseFromEnd(1).settled, c.phaseFromEnd(1).settled) {
+	if l := c.phaseFromEnd(0); !slices.Equal(old.phaseFromEnd(0).settled, l.settled) &&
+		slices.Equal(old.phaseFromEnd(1).settled, c.phaseFromEnd(1).settled) {
 		out = append(out, FaultKind{FaultDiverged, l.verb, l.source})
 	}
 	return out
@@ -157,7 +161,8 @@ func (s Search) DescribeFault(what string, script []string) string {
 	case workload.OutageGuard:
 		return "the controller takes the last ready pod"
 	case workload.Shortfall:
-		return fmt.Sprintf("the controller leaves %d ready, where the strategy asks for %d; ends with ready pods %s", l.lowPoint.ready, l.minReady, l.settled)
+		return fmt.Sprintf("the controller leaves %d ready, where the strategy asks for %d; ends with ready pods %s",
+			l.lowPoint.ready, l.minReady, l.settled)
 	case FaultStuck:
 		return l.describeStuck()
 	}

@@ -35,7 +35,8 @@ func TestTheShortestScriptIsFound(t *testing.T) {
 		{StatefulSetScenario{}, `{}`, "v1.34.3", "gap", "bad update, scale 1"},
 		{StatefulSetScenario{}, parallel, "v1.34.3", FaultStuck, ""},
 		{StatefulSetScenario{}, parallel, "v1.34.3 v1.35.0", FaultStuck, "bad update, update"},
-		{StatefulSetScenario{}, `{"policy":"Parallel","replicas":6,"maxUnavailable":2}`, "v1.34.3 v1.35.0", FaultStuck, "bad update, update"},
+		{StatefulSetScenario{}, `{"policy":"Parallel","replicas":6,"maxUnavailable":2}`, "v1.34.3 v1.35.0",
+			FaultStuck, "bad update, update"},
 		{StatefulSetScenario{}, parallel, "v1.34.3 v1.35.4", FaultDiverged, ""},
 	} {
 		got := ""

@@ -100,7 +100,9 @@ func (k claimBuilder) partitionClaims() []judge.Claim {
 			c.ID, c.Sentence = "below-both", fmt.Sprintf("no pod below ordinal %d is touched at all", n)
 		}
 		c.Check = workload.FormattedCheck{
-			Check:  judge.Always{Cond: judge.Cond{Series: workload.NonTerminatingBelow(n), Op: judge.Equal, Value: series.Number(float64(n))}, Window: window},
+			Check: judge.Always{Cond: judge.Cond{Series: workload.NonTerminatingBelow(n), Op: judge.Equal,
+				Value: series.Number(float64(n))},
+				Window: window},
 			Format: workload.FormatAlways("untouched", fmt.Sprintf("%%s of %d left", n)),
 		}
 		out = append(out, c)
@@ -122,7 +124,8 @@ func (k claimBuilder) minReadyClaim() judge.Claim {
 	}
 	return judge.Claim{
 		ID: "least-ready", Sentence: fmt.Sprintf("at worst %g of %d pods are ready", lower, k.Replicas),
-		Basis: k.basis(statefulset.RuleBudget, statefulset.RuleBudgetRange, statefulset.RuleMaxUnavailable, statefulset.RuleFeature, statefulset.RuleField),
+		Basis: k.basis(statefulset.RuleBudget, statefulset.RuleBudgetRange, statefulset.RuleMaxUnavailable,
+			statefulset.RuleFeature, statefulset.RuleField),
 		Check: judge.Bound{Of: workload.Ready, Extreme: judge.Lowest, Low: lower, High: high, Unit: "pods", Window: ClaimWindow},
 	}
 }
@@ -133,7 +136,8 @@ func (k claimBuilder) noSurgeClaim() judge.Claim {
 	return judge.Claim{
 		ID: "no-surge", Sentence: "the status never counts more pods than there are replicas", Basis: k.basis(statefulset.RuleMissing),
 		Check: judge.Bound{
-			Of: workload.StatusReplicas, Extreme: judge.Highest, Low: float64(k.Replicas), High: float64(k.Replicas), Unit: "pods", Window: ClaimWindow,
+			Of: workload.StatusReplicas, Extreme: judge.Highest, Low: float64(k.Replicas), High: float64(k.Replicas),
+			Unit: "pods", Window: ClaimWindow,
 		},
 	}
 }
@@ -164,7 +168,8 @@ func (k claimBuilder) maxUnavailableClaim() judge.Claim {
 		want = k.MaxUnavailable.String()
 	}
 	return judge.Claim{
-		ID: "max-unavailable", Sentence: "maxUnavailable as the API server stored it", Basis: k.basis(statefulset.RuleField, statefulset.RuleFeature),
+		ID: "max-unavailable", Sentence: "maxUnavailable as the API server stored it",
+		Basis: k.basis(statefulset.RuleField, statefulset.RuleFeature),
 		Check: judge.Final{Of: workload.StoredMaxUnavailable, Want: series.Text(want), Window: ClaimWindow},
 	}
 }
@@ -183,8 +188,10 @@ func (k claimBuilder) statusClaims(id string, window series.Window, s snapshot) 
 	}
 	return []judge.Claim{
 		final("observed", "the controller has seen the spec", workload.SpecObserved, 1, workload.FormatYesNo, statefulset.RuleObserved),
-		final("updated", "pods at the template's revision, by the status", workload.UpdatedReplicas, float64(s.updated()), workload.FormatWithUnit("pods"), statefulset.RulePartition, statefulset.RuleComplete),
-		final("completed", "whether the update is complete: currentRevision is updateRevision", workload.Completed, completed, workload.FormatYesNo, statefulset.RuleComplete, statefulset.RuleSameRevision),
+		final("updated", "pods at the template's revision, by the status", workload.UpdatedReplicas,
+			float64(s.updated()), workload.FormatWithUnit("pods"), statefulset.RulePartition, statefulset.RuleComplete),
+		final("completed", "whether the update is complete: currentRevision is updateRevision", workload.Completed,
+			completed, workload.FormatYesNo, statefulset.RuleComplete, statefulset.RuleSameRevision),
 	}
 }
 

@@ -19,14 +19,16 @@ func (Scenario) Guards() map[string]string {
 }
 
 func unready() series.Definition {
-	return series.Definition{Name: UnreadyGuard, Unit: "pods", Doc: "pods of the set that are missing or not ready", Derive: &series.Derived{
-		Inputs: []string{workload.Replicas, workload.Ready}, Value: func(in []float64) float64 { return max(0, in[0]-in[1]) },
-	}}
+	return series.Definition{Name: UnreadyGuard, Unit: "pods", Doc: "pods of the set that are missing or not ready",
+		Derive: &series.Derived{
+			Inputs: []string{workload.Replicas, workload.Ready}, Value: func(in []float64) float64 { return max(0, in[0]-in[1]) },
+		}}
 }
 
 func (k claimBuilder) guard(limits map[string]float64) judge.Guard {
 	g := judge.Guard{
-		ID: UnreadyGuard, Sentence: Scenario{}.Guards()[UnreadyGuard], Series: UnreadyGuard, Limit: judge.LimitOf(limits, UnreadyGuard, 1), Window: ClaimWindow,
+		ID: UnreadyGuard, Sentence: Scenario{}.Guards()[UnreadyGuard], Series: UnreadyGuard,
+		Limit: judge.LimitOf(limits, UnreadyGuard, 1), Window: ClaimWindow,
 		Basis: k.basis(append(k.updateRules(), statefulset.RuleBudget, statefulset.RuleMaxUnavailable)...),
 	}
 	// With a short startup time, one pod may be back before the next is deleted.

@@ -83,12 +83,16 @@ func chart() judge.Chart {
 		Window: series.Window{From: workload.StepUpdate, To: workload.StepQuiet},
 		Panels: []judge.Panel{
 			{Title: "ready", Unit: "pods", Lines: []judge.Line{
-				{Series: workload.ReadyOf(workload.V1), Label: "v1"}, {Series: workload.ReadyOf(workload.V2), Label: "v2"}, {Series: workload.Ready, Label: "total"},
+				{Series: workload.ReadyOf(workload.V1), Label: "v1"}, {Series: workload.ReadyOf(workload.V2), Label: "v2"},
+				{Series: workload.Ready, Label: "total"},
 			}},
 			{Title: "live", Unit: "pods", Lines: []judge.Line{
-				{Series: workload.NonTerminatingOf(workload.V1), Label: "v1"}, {Series: workload.NonTerminatingOf(workload.V2), Label: "v2"}, {Series: workload.Existing, Label: "existing"},
+				{Series: workload.NonTerminatingOf(workload.V1), Label: "v1"},
+				{Series: workload.NonTerminatingOf(workload.V2), Label: "v2"}, {Series: workload.Existing, Label: "existing"},
 			}},
-			{Title: "status", Unit: "pods", Lines: []judge.Line{{Series: workload.UpdatedReplicas, Label: "updatedReplicas"}, {Series: workload.Partition, Label: "partition"}}},
+			{Title: "status", Unit: "pods",
+				Lines: []judge.Line{{Series: workload.UpdatedReplicas, Label: "updatedReplicas"},
+					{Series: workload.Partition, Label: "partition"}}},
 		},
 	}
 }

@@ -161,38 +161,55 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 			"order moves below-partition ordinal-1"},
 		"a pod below both partitions is deleted": {"raised", func(tp editableRecording) { tp.deletePod(1, tp.StepBegin(lower)-1) },
 			"order moves below-partition ordinal-1"},
-		"a pod where nothing moves is deleted": {"nothing-moves", func(tp editableRecording) { tp.deletePod(4, tp.StepBegin(workload.StepSettle)-1) },
+		"a pod where nothing moves is deleted": {"nothing-moves", func(tp editableRecording) {
+			tp.deletePod(4, tp.StepBegin(workload.StepSettle)-1)
+		},
 			"order moves below-partition ordinal-4 least-ready"},
-		"the highest two in the other order":        {"ordered", func(tp editableRecording) { tp.swap(3, 4) }, "order moves"},
-		"the second too early":                      {"ordered", func(tp editableRecording) { tp.deletePod(3, tp.gone(4, 0)) }, "moves least-ready"},
-		"a third where two may be down":             {"max-unavailable", func(tp editableRecording) { tp.deletePod(2, tp.gone(3, 0)) }, "moves least-ready"},
-		"a third where two may be down at once":     {"parallel-max-unavailable", func(tp editableRecording) { tp.deletePod(2, tp.gone(3, 0)) }, "moves least-ready"},
-		"the last at the old revision":              {"ordered", func(tp editableRecording) { tp.setPodVersion(0, tp.gone(0, 0)+1, workload.V1) }, "moves ordinal-0"},
-		"one above the partition remade at the old": {"raised", func(tp editableRecording) { tp.setPodVersion(4, tp.gone(4, 0)+1, workload.V1) }, "moves ordinal-4"},
+		"the highest two in the other order": {"ordered", func(tp editableRecording) { tp.swap(3, 4) }, "order moves"},
+		"the second too early":               {"ordered", func(tp editableRecording) { tp.deletePod(3, tp.gone(4, 0)) }, "moves least-ready"},
+		"a third where two may be down": {"max-unavailable", func(tp editableRecording) { tp.deletePod(2, tp.gone(3, 0)) },
+			"moves least-ready"},
+		"a third where two may be down at once": {"parallel-max-unavailable",
+			func(tp editableRecording) { tp.deletePod(2, tp.gone(3, 0)) }, "moves least-ready"},
+		"the last at the old revision": {"ordered", func(tp editableRecording) {
+			tp.setPodVersion(0, tp.gone(0, 0)+1, workload.V1)
+		}, "moves ordinal-0"},
+		"one above the partition remade at the old": {"raised", func(tp editableRecording) {
+			tp.setPodVersion(4, tp.gone(4, 0)+1, workload.V1)
+		}, "moves ordinal-4"},
 		"one is not deleted at all": {"ordered", func(tp editableRecording) {
 			all := tp.podEvents(0, workload.StepSettle)
 			for _, i := range slices.Backward(all) {
 				tp.Drop(i)
 			}
 		}, "order ordinal-0"},
-		"only one down where two may be": {"v1.34.2-max-unavailable", func(tp editableRecording) { tp.setKubernetesVersion("v1.37.2") }, "least-ready max-unavailable"},
-		"two down where one may be":      {"max-unavailable", func(tp editableRecording) { tp.setKubernetesVersion("v1.34.2") }, "least-ready moves max-unavailable"},
-		"another version's order of a Parallel set that is stuck": {"v1.34.2-stuck-parallel", func(tp editableRecording) { tp.setKubernetesVersion("v1.37.2") },
+		"only one down where two may be": {"v1.34.2-max-unavailable", func(tp editableRecording) { tp.setKubernetesVersion("v1.37.2") },
+			"least-ready max-unavailable"},
+		"two down where one may be": {"max-unavailable", func(tp editableRecording) { tp.setKubernetesVersion("v1.34.2") },
+			"least-ready moves max-unavailable"},
+		"another version's order of a Parallel set that is stuck": {"v1.34.2-stuck-parallel",
+			func(tp editableRecording) { tp.setKubernetesVersion("v1.37.2") },
 			"order moves least-ready"},
-		"and the other way round": {"stuck-parallel", func(tp editableRecording) { tp.setKubernetesVersion("v1.34.2") }, "order moves least-ready"},
+		"and the other way round": {"stuck-parallel", func(tp editableRecording) { tp.setKubernetesVersion("v1.34.2") },
+			"order moves least-ready"},
 		"the stuck pod is deleted, and not by hand": {"stuck", func(tp editableRecording) {
 			for _, i := range tp.podEvents(2, byHand) {
 				tp.Set(i, nil, "metadata", "labels", workload.ManualDeletionLabel)
 			}
 		}, "moves"},
-		"the rollback replaces a pod":         {"stuck", func(tp editableRecording) { tp.deleteAndRestorePod(2, tp.StepBegin(byHand)-1) }, "rollback-quiet order moves ordinal-2"},
-		"the rollback replaces a healthy pod": {"stuck", func(tp editableRecording) { tp.deleteAndRestorePod(4, tp.StepBegin(byHand)-1) }, "rollback-quiet order moves ordinal-4"},
+		"the rollback replaces a pod": {"stuck", func(tp editableRecording) {
+			tp.deleteAndRestorePod(2, tp.StepBegin(byHand)-1)
+		}, "rollback-quiet order moves ordinal-2"},
+		"the rollback replaces a healthy pod": {"stuck", func(tp editableRecording) {
+			tp.deleteAndRestorePod(4, tp.StepBegin(byHand)-1)
+		}, "rollback-quiet order moves ordinal-4"},
 		"the stuck pod becomes ready": {"stuck", func(tp editableRecording) {
 			i := tp.before(2, tp.StepBegin(rollback))
 			tp.Set(i, []any{map[string]any{"type": "Ready", "status": "True"}}, "status", "conditions")
 		}, "stuck-pod rollback-pod"},
-		"a pod more than replicas":                {"ordered", func(tp editableRecording) { tp.status(lower, "replicas", 6) }, "no-surge"},
-		"a status that counts too many, half-way": {"ordered", func(tp editableRecording) { tp.status(lower, "updatedReplicas", 4) }, "staged-updated"},
+		"a pod more than replicas": {"ordered", func(tp editableRecording) { tp.status(lower, "replicas", 6) }, "no-surge"},
+		"a status that counts too many, half-way": {"ordered", func(tp editableRecording) { tp.status(lower, "updatedReplicas", 4) },
+			"staged-updated"},
 		"an update that is complete too early": {"ordered", func(tp editableRecording) {
 			i := tp.last(lower)
 			tp.Set(i, tp.view(i).Status.UpdateRevision, "status", "currentRevision")
@@ -204,10 +221,16 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 				}
 			}
 		}, "staged-observed final-observed"},
-		"an update that is never complete": {"ordered", func(tp editableRecording) { tp.status(workload.StepQuiet, "currentRevision", "drill-0") }, "final-completed"},
-		"a status that counts too few":     {"ordered", func(tp editableRecording) { tp.status(workload.StepQuiet, "updatedReplicas", 4) }, "final-updated"},
-		"a pod is replaced after the end":  {"ordered", func(tp editableRecording) { tp.deleteAndRestorePod(3, tp.StepBegin(workload.StepLivenessCheck)-1) }, "quiet order moves ordinal-3"},
-		"without pods, a pod":              {"no-pods", func(tp editableRecording) { tp.status(workload.StepQuiet, "replicas", 1) }, "no-surge"},
+		"an update that is never complete": {"ordered", func(tp editableRecording) {
+			tp.status(workload.StepQuiet, "currentRevision", "drill-0")
+		}, "final-completed"},
+		"a status that counts too few": {"ordered", func(tp editableRecording) {
+			tp.status(workload.StepQuiet, "updatedReplicas", 4)
+		}, "final-updated"},
+		"a pod is replaced after the end": {"ordered", func(tp editableRecording) {
+			tp.deleteAndRestorePod(3, tp.StepBegin(workload.StepLivenessCheck)-1)
+		}, "quiet order moves ordinal-3"},
+		"without pods, a pod": {"no-pods", func(tp editableRecording) { tp.status(workload.StepQuiet, "replicas", 1) }, "no-surge"},
 	} {
 		for id := range strings.SplitSeq(c.breaks, " ") {
 			broken[id] = true

@@ -22,7 +22,8 @@ const (
 // partition, or rolls back the template and deletes the stuck pod.
 func (s Scenario) Script(ctx context.Context, params any, st *driver.Driver) error {
 	p := params.(*Params)
-	r := scriptRun{p, workload.StatefulSetScript{StatefulSet: p.StatefulSetParams, Driver: st}, 2*s.ExpectedDuration(params) + workload.ControllerTimeout}
+	r := scriptRun{p, workload.StatefulSetScript{StatefulSet: p.StatefulSetParams, Driver: st},
+		2*s.ExpectedDuration(params) + workload.ControllerTimeout}
 	actions := []workload.Action{
 		func(ctx context.Context) error { return r.w.Deploy(ctx, workload.V1) },
 		r.w.Step(workload.StepUpdate, r.update),

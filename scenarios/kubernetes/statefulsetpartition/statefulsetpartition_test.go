@@ -165,7 +165,8 @@ func TestTheGuardTakesTheDrillsLimit(t *testing.T) {
 		c.change(p)
 		in := scenario.Input{Params: p, Versions: map[string]string{scenario.Kubernetes: "v1.37.2"}, Guards: c.limits}
 		g := predict(t, in).Guards[0]
-		if g.ID != UnreadyGuard || g.Limit != c.limit || (g.Expected == nil) != (c.expected == nil) || g.Expected != nil && *g.Expected != *c.expected {
+		if g.ID != UnreadyGuard || g.Limit != c.limit || (g.Expected == nil) != (c.expected == nil) ||
+			g.Expected != nil && *g.Expected != *c.expected {
 			t.Errorf("limits %v: %+v", c.limits, g)
 		}
 	}
@@ -226,7 +227,8 @@ func TestPredictionIsIndependentOfPodTiming(t *testing.T) {
 			}
 		}
 		for i, g := range []snapshot{got.afterUpdate, got.afterRollback, got.final} {
-			if w := []snapshot{want.afterUpdate, want.afterRollback, want.final}[i]; g.updated() != w.updated() || g.completed() != w.completed() {
+			if w := []snapshot{want.afterUpdate, want.afterRollback, want.final}[i]; g.updated() != w.updated() ||
+				g.completed() != w.completed() {
 				rt.Fatalf("%s: rest %d differs\n%s", version, i, got.trace)
 			}
 		}

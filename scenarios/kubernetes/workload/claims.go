@@ -59,7 +59,8 @@ func (k ClaimBuilder) SourceRefs(rules ...deployment.Rule) []string {
 }
 
 // bound claims that the minimum or maximum of a series lies between low and high.
-func (k ClaimBuilder) bound(id, sentence, of string, extreme judge.Extreme, low, high float64, window series.Window, rules ...deployment.Rule) judge.Claim {
+func (k ClaimBuilder) bound(id, sentence, of string, extreme judge.Extreme, low, high float64, window series.Window,
+	rules ...deployment.Rule) judge.Claim {
 	return judge.Claim{
 		ID: id, Sentence: sentence, Basis: k.SourceRefs(rules...),
 		Check: judge.Bound{Of: of, Extreme: extreme, Low: low, High: high, Unit: "pods", Window: window},
@@ -69,7 +70,8 @@ func (k ClaimBuilder) bound(id, sentence, of string, extreme judge.Extreme, low,
 // MaxPodsClaim claims that the sum of spec.replicas over all ReplicaSets never exceeds upper.
 func (k ClaimBuilder) MaxPodsClaim(upper int, window series.Window) judge.Claim {
 	return k.bound("ceiling", fmt.Sprintf("all ReplicaSets together never want more than %d pods", upper),
-		TotalDesired, judge.Highest, float64(k.Deployment.Replicas), float64(upper), window, deployment.RuleFenceposts, deployment.RuleNewSize)
+		TotalDesired, judge.Highest, float64(k.Deployment.Replicas), float64(upper), window, deployment.RuleFenceposts,
+		deployment.RuleNewSize)
 }
 
 // MinAvailableClaims claims that the number of available pods never falls below lower, according to
@@ -82,7 +84,8 @@ func (k ClaimBuilder) MinAvailableClaims(lower int, window series.Window) []judg
 		k.bound("floor", fmt.Sprintf("the ReplicaSets never report fewer than %d available pods", lower),
 			Available, judge.Lowest, float64(lower), math.Inf(1), window, deployment.RuleFenceposts, deployment.RuleOld),
 		k.bound("floor-pods", fmt.Sprintf("never fewer than %d pods are ready", lower),
-			Ready, judge.Lowest, float64(lower), math.Inf(1), window, deployment.RuleFenceposts, deployment.RuleOld, deployment.RulePodOrder),
+			Ready, judge.Lowest, float64(lower), math.Inf(1), window, deployment.RuleFenceposts, deployment.RuleOld,
+			deployment.RulePodOrder),
 	}
 }
 
@@ -135,7 +138,8 @@ func (k ClaimBuilder) SizeSequenceClaims(orders map[string][]int, window series.
 }
 
 // FinalValueClaim claims the value of a series at the end of a window.
-func (k ClaimBuilder) FinalValueClaim(id, sentence, of string, want series.Value, window series.Window, rules ...deployment.Rule) judge.Claim {
+func (k ClaimBuilder) FinalValueClaim(id, sentence, of string, want series.Value, window series.Window,
+	rules ...deployment.Rule) judge.Claim {
 	return judge.Claim{ID: id, Sentence: sentence, Basis: k.SourceRefs(rules...), Check: judge.Final{Of: of, Want: want, Window: window}}
 }
 
@@ -143,16 +147,20 @@ func (k ClaimBuilder) FinalValueClaim(id, sentence, of string, want series.Value
 // complete rollout.
 func (k ClaimBuilder) FinalStateClaims(version string, replicas, revision int, window series.Window) []judge.Claim {
 	out := []judge.Claim{
-		k.FinalValueClaim("final-revision", "the Deployment's revision at the end", Revision, series.Text(fmt.Sprint(revision)), window, deployment.RuleRevision),
-		k.FinalValueClaim("final-progressing", "the condition Progressing at the end", Progressing, series.Text("True/NewReplicaSetAvailable"), window, deployment.RuleComplete),
-		k.FinalValueClaim("final-available", "available pods at the end", Available, series.Number(float64(replicas)), window, deployment.RuleNewSize),
+		k.FinalValueClaim("final-revision", "the Deployment's revision at the end", Revision,
+			series.Text(fmt.Sprint(revision)), window, deployment.RuleRevision),
+		k.FinalValueClaim("final-progressing", "the condition Progressing at the end", Progressing,
+			series.Text("True/NewReplicaSetAvailable"), window, deployment.RuleComplete),
+		k.FinalValueClaim("final-available", "available pods at the end", Available, series.Number(float64(replicas)),
+			window, deployment.RuleNewSize),
 	}
 	for _, v := range k.Versions {
 		want := 0
 		if v == version {
 			want = replicas
 		}
-		out = append(out, k.FinalValueClaim("final-"+v, "the wanted size of "+v+" at the end", DesiredReplicasOf(v), series.Number(float64(want)), window, deployment.RuleOld))
+		out = append(out, k.FinalValueClaim("final-"+v, "the wanted size of "+v+" at the end", DesiredReplicasOf(v),
+			series.Number(float64(want)), window, deployment.RuleOld))
 	}
 	return append(out, k.finalPodClaims(version, replicas, window)...)
 }
@@ -167,8 +175,10 @@ func (k ClaimBuilder) finalPodClaims(version string, replicas int, window series
 	}
 	n := series.Number(float64(replicas))
 	return []judge.Claim{
-		k.FinalValueClaim("final-ready", "pods of "+version+" that are ready at the end", ReadyOf(version), n, window, deployment.RuleComplete),
-		k.FinalValueClaim("final-existing", "pods that exist at the end, terminating ones included", Existing, n, window, deployment.RuleOld),
+		k.FinalValueClaim("final-ready", "pods of "+version+" that are ready at the end", ReadyOf(version), n,
+			window, deployment.RuleComplete),
+		k.FinalValueClaim("final-existing", "pods that exist at the end, terminating ones included", Existing,
+			n, window, deployment.RuleOld),
 	}
 }
 
@@ -178,7 +188,8 @@ func (k ClaimBuilder) RevisionClaims(window series.Window, revisions map[string]
 	var out []judge.Claim
 	for _, v := range k.Versions {
 		out = append(out, judge.Claim{
-			ID: "revisions-" + v, Sentence: "the ReplicaSet of " + v + " has exactly these revisions, 0 before it exists", Basis: k.SourceRefs(deployment.RuleRevision),
+			ID: "revisions-" + v, Sentence: "the ReplicaSet of " + v + " has exactly these revisions, 0 before it exists",
+			Basis: k.SourceRefs(deployment.RuleRevision),
 			Check: judge.Sequence{Of: RevisionOf(v), Want: judge.Numbers(revisions[v]...), Window: window},
 		}, judge.Claim{
 			ID: "one-set-" + v, Sentence: "there is never a second ReplicaSet of " + v, Basis: k.SourceRefs(deployment.RuleTemplate),
@@ -228,7 +239,8 @@ func (k ClaimBuilder) chart() judge.Chart {
 	sizes.Lines = append(sizes.Lines, judge.Line{Series: TotalDesired, Label: "total"})
 	ready.Lines = append(ready.Lines, judge.Line{Series: Ready, Label: "total"})
 	c.Panels = append(c.Panels, sizes, ready, judge.Panel{Title: "pods that exist", Unit: "pods", Lines: []judge.Line{
-		{Series: Existing, Label: "existing"}, {Series: Terminating, Label: "terminating"}, {Series: Available, Label: "available by status"},
+		{Series: Existing, Label: "existing"}, {Series: Terminating, Label: "terminating"},
+		{Series: Available, Label: "available by status"},
 	}})
 	return c
 }
@@ -237,8 +249,9 @@ func (k ClaimBuilder) chart() judge.Chart {
 // users choose them.
 func (k ClaimBuilder) PodBoundsTable(sizes ...int) judge.Table {
 	t := judge.Table{
-		Title: fmt.Sprintf("fences of maxSurge %s and maxUnavailable %s; pods that terminate count in none (ask with linger)", k.Deployment.MaxSurge, k.Deployment.MaxUnavailable),
-		Head:  []string{"replicas", "surge", "unavailable", "least available", "most wanted", "old pods go"},
+		Title: fmt.Sprintf("fences of maxSurge %s and maxUnavailable %s; pods that terminate count in none (ask with linger)",
+			k.Deployment.MaxSurge, k.Deployment.MaxUnavailable),
+		Head: []string{"replicas", "surge", "unavailable", "least available", "most wanted", "old pods go"},
 	}
 	for _, n := range sizes {
 		d := k.Deployment
@@ -250,7 +263,8 @@ func (k ClaimBuilder) PodBoundsTable(sizes ...int) judge.Table {
 		if unavailable > 0 {
 			first = fmt.Sprintf("up to %d at once, before any new one is available", unavailable)
 		}
-		t.Rows = append(t.Rows, []string{fmt.Sprint(n), fmt.Sprint(surge), fmt.Sprint(unavailable), fmt.Sprint(lower), fmt.Sprint(upper), first})
+		t.Rows = append(t.Rows, []string{fmt.Sprint(n), fmt.Sprint(surge), fmt.Sprint(unavailable), fmt.Sprint(lower),
+			fmt.Sprint(upper), first})
 	}
 	return t
 }
@@ -329,14 +343,16 @@ func (k ClaimBuilder) OldPodRemovedLastClaim(window series.Window) judge.Claim {
 
 // NoReadyPodClaim claims that there is a moment without a ready pod.
 func (k ClaimBuilder) NoReadyPodClaim(window series.Window) judge.Claim {
-	return k.bound("none-ready", "there is an instant without a ready pod", Ready, judge.Lowest, 0, 0, window, deployment.RuleFenceposts, deployment.RuleOld)
+	return k.bound("none-ready", "there is an instant without a ready pod", Ready, judge.Lowest, 0, 0, window,
+		deployment.RuleFenceposts, deployment.RuleOld)
 }
 
 // OutageDurationClaim claims that the period without a ready pod lasts between low and high.
 func (k ClaimBuilder) OutageDurationClaim(low, high time.Duration, window series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "outage", Sentence: "there is an outage, from the first instant without a ready pod to the next ready one",
-		Basis: append(k.SourceRefs(deployment.RuleFenceposts, deployment.RuleOld), "the new pod's start-up, and what the control loops need"),
+		Basis: append(k.SourceRefs(deployment.RuleFenceposts, deployment.RuleOld),
+			"the new pod's start-up, and what the control loops need"),
 		Check: judge.Within{
 			From: judge.Cond{Series: Ready, Op: judge.Less, Value: series.Number(1)},
 			To:   judge.Cond{Series: Ready, Op: judge.GreaterEqual, Value: series.Number(1)},
@@ -353,7 +369,8 @@ func (k ClaimBuilder) AlwaysZeroClaim(id, sentence, of string, window series.Win
 }
 
 // DelayClaim bounds the time from the series from reaching 1 to the series to reaching 1.
-func (k ClaimBuilder) DelayClaim(id, sentence, from, to string, low, high time.Duration, window series.Window, rules ...deployment.Rule) judge.Claim {
+func (k ClaimBuilder) DelayClaim(id, sentence, from, to string, low, high time.Duration, window series.Window,
+	rules ...deployment.Rule) judge.Claim {
 	one := func(of string) judge.Cond {
 		return judge.Cond{Series: of, Op: judge.GreaterEqual, Value: series.Number(1)}
 	}

@@ -45,9 +45,10 @@ func GuardDescriptions() map[string]string {
 
 // ShortfallDefinition defines the series that ShortfallGuard limits.
 func ShortfallDefinition(lower int) series.Definition {
-	return series.Definition{Name: Shortfall, Unit: "pods", Doc: "available pods that are missing below the lower fence", Derive: &series.Derived{
-		Inputs: []string{Available}, Value: func(in []float64) float64 { return max(0, float64(lower)-in[0]) },
-	}}
+	return series.Definition{Name: Shortfall, Unit: "pods", Doc: "available pods that are missing below the lower fence",
+		Derive: &series.Derived{
+			Inputs: []string{Available}, Value: func(in []float64) float64 { return max(0, float64(lower)-in[0]) },
+		}}
 }
 
 // RequestedGuards is like Guards but returns only the guards for which the drill sets a limit. Use

@@ -75,10 +75,13 @@ func LoadManifest(params any, given func(param string) (dir string, ok bool)) er
 	param := strings.ToLower(kind)
 	dir, _ := given(param)
 	r, err := findWorkload(kind, file, dir)
-	if err == nil && manifest.StringAt(r.object.Object, "spec", "updateStrategy", "type") == string(appsv1.OnDeleteStatefulSetStrategyType) {
-		err = fmt.Errorf("%s: spec.updateStrategy.type: with OnDelete nothing is updated before somebody deletes pods, and this scenario is about RollingUpdate", r.Description)
+	if err == nil && manifest.StringAt(r.object.Object, "spec", "updateStrategy",
+		"type") == string(appsv1.OnDeleteStatefulSetStrategyType) {
+		err = fmt.Errorf("%s: spec.updateStrategy.type: with OnDelete nothing is updated before somebody deletes pods, and this scenario is about RollingUpdate",
+			r.Description)
 	}
-	if err == nil && manifest.StringAt(r.object.Object, "spec", "updateStrategy", "type") == string(appsv1.RecreateStatefulSetStrategyType) {
+	if err == nil && manifest.StringAt(r.object.Object, "spec", "updateStrategy",
+		"type") == string(appsv1.RecreateStatefulSetStrategyType) {
 		err = fmt.Errorf("%s: spec.updateStrategy.type: Recreate (enabled by default from Kubernetes 1.38 on) is not modelled: "+
 			"it stops all pods on every update. Use RollingUpdate to run this scenario", r.Description)
 	}
@@ -129,7 +132,8 @@ type Manifest struct {
 // PodDisruptionBudgets and autoscaler in others that apply to it.
 func ReadWorkload(o manifest.Object, template map[string]any, others []manifest.Object) (*Manifest, error) {
 	of := fmt.Sprintf("%s of %s", strings.TrimPrefix(o.String(), o.GetKind()+" "), o.Location())
-	m := &Manifest{Origin: Origin{Description: of, Fields: map[string]string{}}, object: o, objects: others, Values: map[string]any{}, from: map[string]manifest.Object{}}
+	m := &Manifest{Origin: Origin{Description: of, Fields: map[string]string{}}, object: o, objects: others,
+		Values: map[string]any{}, from: map[string]manifest.Object{}}
 	read := m.readDeployment
 	if o.GetKind() == "StatefulSet" {
 		read = m.readStatefulSet
@@ -258,7 +262,8 @@ func (m *Manifest) readDeployment() error {
 		m.Values["maxUnavailable"] = *r.MaxUnavailable
 	}
 	m.set("minReadySeconds", "spec.minReadySeconds", d.Spec.MinReadySeconds)
-	m.set("progressDeadlineSeconds", "spec.progressDeadlineSeconds", valueOr(d.Spec.ProgressDeadlineSeconds, int32(defaults.ProgressDeadlineSeconds)))
+	m.set("progressDeadlineSeconds", "spec.progressDeadlineSeconds",
+		valueOr(d.Spec.ProgressDeadlineSeconds, int32(defaults.ProgressDeadlineSeconds)))
 	m.set("revisionHistoryLimit", "spec.revisionHistoryLimit", valueOr(d.Spec.RevisionHistoryLimit, int32(defaults.RevisionHistoryLimit)))
 	return nil
 }
@@ -303,7 +308,8 @@ func (m *Manifest) readPodTemplate(template map[string]any) error {
 func (m *Manifest) readPreStop(pod corev1.PodSpec) {
 	for _, c := range pod.Containers {
 		if c.Lifecycle != nil && c.Lifecycle.PreStop != nil && c.Lifecycle.PreStop.Sleep != nil {
-			m.set("preStop", "spec.template.spec.containers.lifecycle.preStop", scenario.Duration(time.Duration(c.Lifecycle.PreStop.Sleep.Seconds)*time.Second))
+			m.set("preStop", "spec.template.spec.containers.lifecycle.preStop",
+				scenario.Duration(time.Duration(c.Lifecycle.PreStop.Sleep.Seconds)*time.Second))
 		}
 	}
 }
@@ -330,7 +336,8 @@ func (m *Manifest) readPDBs(of map[string]string) error {
 		found++
 		m.from["limit"], m.from["budgets"] = o, o
 		at := " of PodDisruptionBudget " + o.GetName()
-		for field, limit := range map[string]*intstr.IntOrString{"minAvailable": b.Spec.MinAvailable, "maxUnavailable": b.Spec.MaxUnavailable} {
+		for field, limit := range map[string]*intstr.IntOrString{"minAvailable": b.Spec.MinAvailable,
+			"maxUnavailable": b.Spec.MaxUnavailable} {
 			if limit != nil {
 				m.set("budget", "spec."+field+at, field)
 				m.set("limit", "spec."+field+at, *limit)
@@ -358,7 +365,9 @@ func (m *Manifest) readAutoscaler() error {
 		m.set("minReplicas", s.MinField+" of "+by, lower)
 		m.set("maxReplicas", s.MaxField+" of "+by, s.Max)
 		if manifest.MapAt(m.object.Object, "spec")["replicas"] != nil && !m.object.Exported {
-			m.Notes = append(m.Notes, fmt.Sprintf("spec.replicas stands in the manifest, so applying it sets %v replicas whatever %s has made of them", m.Values["replicas"], by))
+			m.Notes = append(m.Notes,
+				fmt.Sprintf("spec.replicas stands in the manifest, so applying it sets %v replicas whatever %s has made of them",
+					m.Values["replicas"], by))
 			return nil
 		}
 		m.set("field", "spec.replicas", "absent")

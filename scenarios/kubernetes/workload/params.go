@@ -42,7 +42,8 @@ func DefaultDeployment(replicas int) DeploymentParams {
 // (pkg/apis/apps/validation/validation.go, ValidateDeploymentSpec, v1.37.2).
 func (p DeploymentParams) Check() error {
 	if p.ProgressDeadlineSeconds <= p.MinReadySeconds {
-		return scenario.NewFieldError("progressDeadlineSeconds", "%d is no deadline, expected more than minReadySeconds, which is %d", p.ProgressDeadlineSeconds, p.MinReadySeconds)
+		return scenario.NewFieldError("progressDeadlineSeconds", "%d is no deadline, expected more than minReadySeconds, which is %d",
+			p.ProgressDeadlineSeconds, p.MinReadySeconds)
 	}
 	if p.Strategy == Recreate {
 		return nil

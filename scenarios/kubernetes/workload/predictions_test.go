@@ -47,7 +47,8 @@ func TestDeploymentPredictionsAreWellFormed(t *testing.T) {
 				}
 				for _, version := range []string{"v1.34.2", "v1.36.3", "v1.37.2", "v1.99.0"} {
 					name := fmt.Sprintf("%s %s at %s on %s", c.scenario.Name(), text, version, provider)
-					p, err := c.scenario.Predict(scenario.Input{Params: params, Capabilities: on, Versions: map[string]string{scenario.Kubernetes: version}})
+					p, err := c.scenario.Predict(scenario.Input{Params: params, Capabilities: on,
+						Versions: map[string]string{scenario.Kubernetes: version}})
 					if err != nil {
 						t.Fatal(err)
 					}

@@ -13,7 +13,8 @@ import (
 
 // AddRequestPredictions adds the series, claims, guards and charts about requests to out. The
 // window must end with the quiet period, and startup is the new pods' startup time.
-func (k ClaimBuilder) AddRequestPredictions(out *judge.Prediction, p ServingParams, startup time.Duration, limits map[string]float64, window series.Window) {
+func (k ClaimBuilder) AddRequestPredictions(out *judge.Prediction, p ServingParams, startup time.Duration,
+	limits map[string]float64, window series.Window) {
 	out.Definitions = append(out.Definitions, series.RequestDefinitions(driver.HTTPClient, k.Versions...)...)
 	out.Definitions = append(out.Definitions, k.requestSeries()...)
 	out.Claims = append(out.Claims, k.LostRequestClaims(p, startup, window)...)
@@ -23,7 +24,8 @@ func (k ClaimBuilder) AddRequestPredictions(out *judge.Prediction, p ServingPara
 		Periods: []judge.Period{
 			{Name: "before", Window: series.Window{From: StepBaselineTraffic, To: StepBaselineTraffic}},
 			{Name: "update", Window: series.Window{From: window.From, To: StepSettle}},
-			{Name: "while no pod is ready", While: []judge.Cond{{Series: Ready, Op: judge.Less, Value: series.Number(1)}}, Window: series.Window{From: window.From, To: StepSettle}},
+			{Name: "while no pod is ready", While: []judge.Cond{{Series: Ready, Op: judge.Less, Value: series.Number(1)}},
+				Window: series.Window{From: window.From, To: StepSettle}},
 			{Name: "after", Window: series.Window{From: StepQuiet, To: StepQuiet}},
 		},
 	})
@@ -102,12 +104,14 @@ func (p ServingParams) PredictLoss(d DeploymentParams, startup time.Duration) Re
 	case lower == 0:
 		return p.lossWithOutage(d, startup)
 	case p.servingTimeAfterDeletion(d) >= p.safeShutdownDelay():
-		return RequestLoss{Explanation: fmt.Sprintf("no request is lost: each pod serves on for longer than the %s in which it may still be led to", staleRouteTime), Basis: []string{refSigterm, refTerminatingEndpoint, refProxySync}}
+		return RequestLoss{Explanation: fmt.Sprintf("no request is lost: each pod serves on for longer than the %s in which it may still be led to",
+			staleRouteTime), Basis: []string{refSigterm, refTerminatingEndpoint, refProxySync}}
 	}
 	each := maxStaleRouteTime(d) + p.Work.Std()
 	return RequestLoss{
-		Max:         p.requests(each) * int64(d.Replicas) / int64(lower),
-		Explanation: fmt.Sprintf("at most the requests of %s are lost, each pod its part of them: those that are still led to a pod that accepts none", each), Basis: []string{refSigterm, refTerminatingEndpoint, refProxySync},
+		Max: p.requests(each) * int64(d.Replicas) / int64(lower),
+		Explanation: fmt.Sprintf("at most the requests of %s are lost, each pod its part of them: those that are still led to a pod that accepts none",
+			each), Basis: []string{refSigterm, refTerminatingEndpoint, refProxySync},
 	}
 }
 
@@ -143,8 +147,9 @@ func (p ServingParams) lossWithOutage(d DeploymentParams, startup time.Duration)
 	}
 	return RequestLoss{
 		Min: lower, Max: p.requests(upper), Outage: outage,
-		Explanation: fmt.Sprintf("the old pods answer until SIGTERM, %s after their deletion, and the new ones only after their start-up, %s: what is sent between fails", p.servingTimeAfterDeletion(d), startup),
-		Basis:       []string{refSigterm, refTerminatingEndpoint, refProxyFallback, refNoEndpoints, refNoRetry},
+		Explanation: fmt.Sprintf("the old pods answer until SIGTERM, %s after their deletion, and the new ones only after their start-up, %s: what is sent between fails",
+			p.servingTimeAfterDeletion(d), startup),
+		Basis: []string{refSigterm, refTerminatingEndpoint, refProxyFallback, refNoEndpoints, refNoRetry},
 	}
 }
 
@@ -152,9 +157,13 @@ func (p ServingParams) lossWithOutage(d DeploymentParams, startup time.Duration)
 // have exited.
 func (p ServingParams) lossWithRecreate(d DeploymentParams, startup time.Duration) RequestLoss {
 	return RequestLoss{
-		Min: p.requests(startup) + p.abortedRequests(), Max: p.requests(startup + MaxPodStartTime + MaxReactionTime + p.TerminationTime() - p.PreStop.Std() + staleRouteTime), Outage: startup,
-		Explanation: fmt.Sprintf("the new pods are made only when the old ones have ended: what is sent during their start-up, %s, fails, and more", startup),
-		Basis:       []string{"pkg/controller/deployment/recreate.go:99 (v1.37.2): nothing is made until all old pods have ended", refProxyFallback, refNoEndpoints, refNoRetry},
+		Min:    p.requests(startup) + p.abortedRequests(),
+		Max:    p.requests(startup + MaxPodStartTime + MaxReactionTime + p.TerminationTime() - p.PreStop.Std() + staleRouteTime),
+		Outage: startup,
+		Explanation: fmt.Sprintf("the new pods are made only when the old ones have ended: what is sent during their start-up, %s, fails, and more",
+			startup),
+		Basis: []string{"pkg/controller/deployment/recreate.go:99 (v1.37.2): nothing is made until all old pods have ended",
+			refProxyFallback, refNoEndpoints, refNoRetry},
 	}
 }
 
@@ -186,7 +195,8 @@ func (p ServingParams) peakErrorPercent(d DeploymentParams, startup time.Duratio
 func (k ClaimBuilder) LostRequestClaims(p ServingParams, startup time.Duration, window series.Window) []judge.Claim {
 	cost := p.PredictLoss(k.Deployment, startup)
 	out := []judge.Claim{{ID: "lost", Sentence: cost.Explanation, Basis: cost.Basis,
-		Check: judge.Requests{Client: driver.HTTPClient, Count: judge.RequestsFailed, Causes: p.causes(), Min: cost.Min, Max: cost.Max, Window: window}}}
+		Check: judge.Requests{Client: driver.HTTPClient, Count: judge.RequestsFailed, Causes: p.causes(),
+			Min: cost.Min, Max: cost.Max, Window: window}}}
 	if cost.Max > 0 {
 		out = append(out, k.lossWindowClaim(p, window))
 	}
@@ -214,10 +224,12 @@ func (k ClaimBuilder) responseClaims(startup time.Duration, window series.Window
 			continue
 		}
 		out = append(out, judge.Claim{
-			ID: "answers-" + v, Sentence: v + " answers only while a pod of it is ready, terminating or not", Basis: []string{refTerminatingEndpoint, refProxyFallback},
-			Check: judge.Requests{Client: driver.HTTPClient, Count: judge.RequestsServed, Versions: []string{v}, Window: window, Part: &judge.WindowPart{
-				While: []judge.Cond{{Series: RoutableOf(v), Op: judge.Less, Value: series.Number(1)}}, To: -recorderLag,
-			}},
+			ID: "answers-" + v, Sentence: v + " answers only while a pod of it is ready, terminating or not",
+			Basis: []string{refTerminatingEndpoint, refProxyFallback},
+			Check: judge.Requests{Client: driver.HTTPClient, Count: judge.RequestsServed, Versions: []string{v},
+				Window: window, Part: &judge.WindowPart{
+					While: []judge.Cond{{Series: RoutableOf(v), Op: judge.Less, Value: series.Number(1)}}, To: -recorderLag,
+				}},
 		})
 	}
 	return out
@@ -228,12 +240,14 @@ func (k ClaimBuilder) responseClaims(startup time.Duration, window series.Window
 func (k ClaimBuilder) lossWindowClaim(p ServingParams, window series.Window) judge.Claim {
 	serves := p.servingTimeAfterDeletion(k.Deployment)
 	return judge.Claim{
-		ID: "lost-only-then", Sentence: fmt.Sprintf("no request fails but from SIGTERM, %s after the first deletion, to %s after pods are ready and none terminates", serves, staleRouteTime),
+		ID: "lost-only-then", Sentence: fmt.Sprintf("no request fails but from SIGTERM, %s after the first deletion, to %s after pods are ready and none terminates",
+			serves, staleRouteTime),
 		Basis: []string{refSigterm, refTerminatingEndpoint, refProxyFallback, refProxySync},
-		Check: judge.Requests{Client: driver.HTTPClient, Count: judge.RequestsFailed, Causes: p.causes(), Window: window, Part: &judge.WindowPart{
-			While: []judge.Cond{{Series: InTransition, Op: judge.Equal, Value: series.Number(1)}},
-			From:  serves - p.Work.Std() - recorderLag, To: staleRouteTime, Outside: true,
-		}},
+		Check: judge.Requests{Client: driver.HTTPClient, Count: judge.RequestsFailed, Causes: p.causes(),
+			Window: window, Part: &judge.WindowPart{
+				While: []judge.Cond{{Series: InTransition, Op: judge.Equal, Value: series.Number(1)}},
+				From:  serves - p.Work.Std() - recorderLag, To: staleRouteTime, Outside: true,
+			}},
 	}
 }
 

@@ -13,7 +13,8 @@ import (
 func (k ClaimBuilder) ScalingStepsClaim(window series.Window, lower int) judge.Claim {
 	of := []string{Replicas, Template}
 	for _, v := range k.Versions {
-		of = append(of, ReplicaSetCountOf(v), DesiredReplicasOf(v), StatusReplicasOf(v), AvailableOf(v), desiredAnnotationOf(v), maxAnnotationOf(v))
+		of = append(of, ReplicaSetCountOf(v), DesiredReplicasOf(v), StatusReplicasOf(v), AvailableOf(v),
+			desiredAnnotationOf(v), maxAnnotationOf(v))
 	}
 	running := k.Deployment.Strategy == Recreate && !k.NoPods
 	for _, v := range k.Versions {

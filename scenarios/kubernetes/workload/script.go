@@ -143,7 +143,8 @@ func (s *DeploymentScript) WaitIdle(ctx context.Context, limit time.Duration) er
 // ready pods are available.
 func (s *DeploymentScript) replicaSetsConverged() bool {
 	return s.allMatch(ReplicaSets, func(v *series.View) bool {
-		return IsGenerationObserved(v) && v.Status.Replicas == int(number(v.Spec.Replicas)) && v.Status.ReadyReplicas == v.Status.AvailableReplicas
+		return IsGenerationObserved(v) && v.Status.Replicas == int(number(v.Spec.Replicas)) &&
+			v.Status.ReadyReplicas == v.Status.AvailableReplicas
 	})
 }
 
@@ -160,7 +161,9 @@ func (s *DeploymentScript) allMatch(resource string, match func(v *series.View) 
 
 // Finish waits for the quiet period and then verifies that the controller is still alive.
 func (s *DeploymentScript) Finish(ctx context.Context, quiet time.Duration) error {
-	if err := s.Driver.RunStep(ctx, StepQuiet, func(ctx context.Context) error { return s.Driver.WaitQuietPeriod(ctx, quiet) }); err != nil {
+	if err := s.Driver.RunStep(ctx, StepQuiet, func(ctx context.Context) error {
+		return s.Driver.WaitQuietPeriod(ctx, quiet)
+	}); err != nil {
 		return err
 	}
 	return s.Driver.RunStep(ctx, StepLivenessCheck, s.checkLiveness)
@@ -169,7 +172,8 @@ func (s *DeploymentScript) Finish(ctx context.Context, quiet time.Duration) erro
 // checkLiveness makes a spec change that affects no pod and waits until the controller has observed
 // it.
 func (s *DeploymentScript) checkLiveness(ctx context.Context) error {
-	body := fmt.Sprintf(`{"metadata":{"labels":{%q:"yes"}},"spec":{"revisionHistoryLimit":%d}}`, LivenessCheckLabel, s.Deployment.RevisionHistoryLimit+1)
+	body := fmt.Sprintf(`{"metadata":{"labels":{%q:"yes"}},"spec":{"revisionHistoryLimit":%d}}`, LivenessCheckLabel,
+		s.Deployment.RevisionHistoryLimit+1)
 	if err := s.Patch(ctx, body); err != nil {
 		return err
 	}

@@ -68,9 +68,10 @@ func unfinishedOf(version string) string        { return "unfinished." + version
 // PDBDefinitions defines the series of the drill's PodDisruptionBudget.
 func PDBDefinitions() []series.Definition {
 	budget := func(name, doc string, value func(*series.View) int) series.Definition {
-		return series.Definition{Name: name, Unit: "pods", Doc: doc, Object: &series.FromObject{Resource: PDBs, Value: func(v *series.View) (series.Value, bool) {
-			return series.Number(float64(value(v))), v.Status.ObservedGeneration != nil
-		}}}
+		return series.Definition{Name: name, Unit: "pods", Doc: doc,
+			Object: &series.FromObject{Resource: PDBs, Value: func(v *series.View) (series.Value, bool) {
+				return series.Number(float64(value(v))), v.Status.ObservedGeneration != nil
+			}}}
 	}
 	return []series.Definition{
 		budget(DisruptionsAllowed, "status.disruptionsAllowed", func(v *series.View) int { return v.Status.DisruptionsAllowed }),
@@ -102,7 +103,8 @@ func Definitions(versions ...string) []series.Definition {
 		defs = append(defs,
 			replicaSets(DesiredReplicasOf(v), v, "spec.replicas", func(w *series.View) float64 { return number(w.Spec.Replicas) }),
 			replicaSets(StatusReplicasOf(v), v, "status.replicas", func(w *series.View) float64 { return float64(w.Status.Replicas) }),
-			replicaSets(AvailableOf(v), v, "status.availableReplicas", func(w *series.View) float64 { return float64(w.Status.AvailableReplicas) }),
+			replicaSets(AvailableOf(v), v, "status.availableReplicas",
+				func(w *series.View) float64 { return float64(w.Status.AvailableReplicas) }),
 			replicaSets(desiredAnnotationOf(v), v, "annotation desired-replicas", annotation(desiredAnnotation)),
 			replicaSets(maxAnnotationOf(v), v, "annotation max-replicas", annotation(maxAnnotation)),
 			replicaSets(RevisionOf(v), v, "annotation revision", annotation(revisionAnnotation)),
@@ -111,7 +113,8 @@ func Definitions(versions ...string) []series.Definition {
 			pods(NonTerminatingOf(v), v, "pods that do not terminate", isLive),
 			pods(ReadyOf(v), v, "ready pods", isReady),
 		)
-		desired, available, live = append(desired, DesiredReplicasOf(v)), append(available, AvailableOf(v)), append(live, NonTerminatingOf(v))
+		desired, available, live = append(desired, DesiredReplicasOf(v)), append(available, AvailableOf(v)),
+			append(live, NonTerminatingOf(v))
 	}
 	return append(defs,
 		total(TotalDesired, "pods that all ReplicaSets want", desired),
@@ -128,12 +131,13 @@ func Definitions(versions ...string) []series.Definition {
 }
 
 func ofDeployment(name, doc string, value func(*series.View) (series.Value, bool)) series.Definition {
-	return series.Definition{Name: name, Doc: doc, Object: &series.FromObject{Resource: Deployments, Value: func(v *series.View) (series.Value, bool) {
-		if v.Metadata.Name != ObjectName {
-			return series.Value{}, false
-		}
-		return value(v)
-	}}}
+	return series.Definition{Name: name, Doc: doc,
+		Object: &series.FromObject{Resource: Deployments, Value: func(v *series.View) (series.Value, bool) {
+			if v.Metadata.Name != ObjectName {
+				return series.Value{}, false
+			}
+			return value(v)
+		}}}
 }
 
 func integer(n *int) series.Value { return series.Number(number(n)) }

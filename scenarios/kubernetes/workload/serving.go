@@ -84,7 +84,8 @@ func (s *DeploymentScript) StartRequests(p ServingParams) Action {
 		if err := s.Driver.Client.Create(ctx, service(s.Driver.Namespace)); err != nil {
 			return err
 		}
-		return s.Driver.Traffic.Start(ctx, driver.TrafficConfig{Client: driver.HTTPClient, Service: ObjectName, Port: 80, Rate: p.Rate, Timeout: scenario.RequestTimeout})
+		return s.Driver.Traffic.Start(ctx, driver.TrafficConfig{Client: driver.HTTPClient, Service: ObjectName,
+			Port: 80, Rate: p.Rate, Timeout: scenario.RequestTimeout})
 	})
 	wait := s.Step(StepBaselineTraffic, func(ctx context.Context) error { return s.Driver.Sleep(ctx, baselineDuration) })
 	return func(ctx context.Context) error { return RunInOrder(ctx, start, wait) }

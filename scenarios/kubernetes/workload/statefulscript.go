@@ -50,7 +50,8 @@ func (s StatefulSetScript) Deploy(ctx context.Context, version string) error {
 func (s StatefulSetScript) WaitUpdated(ctx context.Context, version string, pods int, limit time.Duration) error {
 	err := s.Driver.WaitFor(ctx, fmt.Sprintf("%d pods at %s", pods, version), StatefulSets, limit, func(v *series.View) bool {
 		n := s.StatefulSet.Replicas
-		return v.Metadata.Name == ObjectName && IsGenerationObserved(v) && v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version &&
+		return v.Metadata.Name == ObjectName && IsGenerationObserved(v) &&
+			v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version &&
 			v.Status.UpdatedReplicas == pods && v.Status.ReadyReplicas == n && v.Status.Replicas == n
 	})
 	if err != nil {
@@ -114,7 +115,9 @@ func (s StatefulSetScript) DeletePodManually(ctx context.Context, ordinal int, v
 
 // Finish waits for the quiet period and then verifies that the controller is still alive.
 func (s StatefulSetScript) Finish(ctx context.Context, quiet time.Duration) error {
-	if err := s.Driver.RunStep(ctx, StepQuiet, func(ctx context.Context) error { return s.Driver.WaitQuietPeriod(ctx, quiet) }); err != nil {
+	if err := s.Driver.RunStep(ctx, StepQuiet, func(ctx context.Context) error {
+		return s.Driver.WaitQuietPeriod(ctx, quiet)
+	}); err != nil {
 		return err
 	}
 	return s.Driver.RunStep(ctx, StepLivenessCheck, s.checkLiveness)

@@ -78,16 +78,19 @@ func StatefulSetDefinitions(ordinals int, partitions []int, versions ...string) 
 
 func ofStatefulSet() []series.Definition {
 	set := func(name, doc string, value func(*series.View) (series.Value, bool)) series.Definition {
-		return series.Definition{Name: name, Doc: doc, Object: &series.FromObject{Resource: StatefulSets, Value: func(v *series.View) (series.Value, bool) {
-			if v.Metadata.Name != ObjectName {
-				return series.Value{}, false
-			}
-			return value(v)
-		}}}
+		return series.Definition{Name: name, Doc: doc,
+			Object: &series.FromObject{Resource: StatefulSets, Value: func(v *series.View) (series.Value, bool) {
+				if v.Metadata.Name != ObjectName {
+					return series.Value{}, false
+				}
+				return value(v)
+			}}}
 	}
 	name := func(s string) (series.Value, bool) { return series.Text(s), s != "" }
 	return []series.Definition{
-		set(Replicas, "spec.replicas", func(v *series.View) (series.Value, bool) { return integer(v.Spec.Replicas), v.Spec.Replicas != nil }),
+		set(Replicas, "spec.replicas", func(v *series.View) (series.Value, bool) {
+			return integer(v.Spec.Replicas), v.Spec.Replicas != nil
+		}),
 		set(Template, "version of the template", func(v *series.View) (series.Value, bool) {
 			return series.Text(v.Spec.Template.Metadata.Labels[driver.VersionLabel]), true
 		}),
@@ -101,7 +104,9 @@ func ofStatefulSet() []series.Definition {
 			}
 			return series.Text(stored), true
 		}),
-		set(SpecObserved, "1 when the status speaks of the spec as it is", func(v *series.View) (series.Value, bool) { return boolValue(IsGenerationObserved(v)), true }),
+		set(SpecObserved, "1 when the status speaks of the spec as it is", func(v *series.View) (series.Value, bool) {
+			return boolValue(IsGenerationObserved(v)), true
+		}),
 		set(CurrentRevision, "status.currentRevision", func(v *series.View) (series.Value, bool) { return name(v.Status.CurrentRevision) }),
 		set(UpdateRevision, "status.updateRevision", func(v *series.View) (series.Value, bool) { return name(v.Status.UpdateRevision) }),
 		set(Completed, "1 when currentRevision and updateRevision are the same", func(v *series.View) (series.Value, bool) {
@@ -110,7 +115,9 @@ func ofStatefulSet() []series.Definition {
 		set(UpdatedReplicas, "status.updatedReplicas", func(v *series.View) (series.Value, bool) {
 			return series.Number(float64(v.Status.UpdatedReplicas)), true
 		}),
-		set(StatusReplicas, "status.replicas", func(v *series.View) (series.Value, bool) { return series.Number(float64(v.Status.Replicas)), true }),
+		set(StatusReplicas, "status.replicas", func(v *series.View) (series.Value, bool) {
+			return series.Number(float64(v.Status.Replicas)), true
+		}),
 		set(LivenessConfirmed, "1 once the controller observed what it was asked for last", livenessConfirmed),
 	}
 }

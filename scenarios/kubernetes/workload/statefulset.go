@@ -93,7 +93,8 @@ func (p StatefulSetParams) featureGateNotes(rules statefulset.Rules, versions ma
 	case p.MaxUnavailable.Value == 0:
 		return nil
 	case !StoresMaxUnavailable(versions):
-		return []string{fmt.Sprintf("%s drops maxUnavailable: the gate MaxUnavailableStatefulSet is off in its API server", versions[scenario.Kubernetes])}
+		return []string{fmt.Sprintf("%s drops maxUnavailable: the gate MaxUnavailableStatefulSet is off in its API server",
+			versions[scenario.Kubernetes])}
 	case !rules.MaxUnavailable:
 		return []string{fmt.Sprintf("the controller manager %s ignores maxUnavailable, which is stored: its gate MaxUnavailableStatefulSet is off",
 			scenario.ControllerManagerVersion(versions))}

@@ -57,6 +57,7 @@ func (k ClaimBuilder) SteadyStateClaim(replicas string, d time.Duration, in seri
 	return judge.Claim{
 		ID: "quiet-autoscaler", Sentence: "the size does not change after the end, while the autoscaler goes on looking",
 		Basis: k.SourceRefs(hpa.RuleTolerance, hpa.RuleStabilized),
-		Check: judge.Quiet{Of: []string{replicas, DesiredReplicas}, For: d, Alive: Heartbeat, MaxSilence: SyncPeriod + workload.MaxReactionTime, Window: in},
+		Check: judge.Quiet{Of: []string{replicas, DesiredReplicas}, For: d, Alive: Heartbeat,
+			MaxSilence: SyncPeriod + workload.MaxReactionTime, Window: in},
 	}
 }

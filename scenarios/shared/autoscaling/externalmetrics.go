@@ -17,7 +17,8 @@ import (
 // externalMetrics is the stub of the external metrics API
 // (k8s.io/metrics/pkg/apis/external_metrics/v1beta1/types.go:40, v0.37.2).
 var externalMetrics = MetricsAPIStub{
-	Manifest: "workload/externalmetrics.yaml", Kind: schema.GroupVersionKind{Group: "external.metrics.k8s.io", Version: "v1beta1", Kind: "ExternalMetricValue"},
+	Manifest: "workload/externalmetrics.yaml",
+	Kind:     schema.GroupVersionKind{Group: "external.metrics.k8s.io", Version: "v1beta1", Kind: "ExternalMetricValue"},
 }
 
 // Names of the metric objects. HPAs select them by a label with the same value.

@@ -79,7 +79,8 @@ func Create(ctx context.Context, st *driver.Driver, objects []manifest.Object) e
 }
 
 func placeholderFor(ref manifest.Reference) *unstructured.Unstructured {
-	version := map[string]string{"ServiceAccount": "v1", "PriorityClass": "scheduling.k8s.io/v1", "RuntimeClass": "node.k8s.io/v1"}[ref.Kind]
+	version := map[string]string{"ServiceAccount": "v1", "PriorityClass": "scheduling.k8s.io/v1",
+		"RuntimeClass": "node.k8s.io/v1"}[ref.Kind]
 	o := NewEmptyObject(version, ref.Kind, ref.Namespace, ref.Name)
 	switch ref.Kind {
 	case "PriorityClass": // the placeholder must not cause preemption
@@ -114,14 +115,16 @@ func bind(ctx context.Context, st *driver.Driver) error {
 		var pod recorder.ObjectState
 		pod, err = st.Recorder.Wait(ctx, pods, "", func(o recorder.ObjectState) bool {
 			var v series.View
-			return json.Unmarshal(o.Body, &v) == nil && v.Spec.NodeName == "" && v.HasCondition(string(corev1.PodScheduled), string(corev1.ConditionFalse))
+			return json.Unmarshal(o.Body, &v) == nil && v.Spec.NodeName == "" &&
+				v.HasCondition(string(corev1.PodScheduled), string(corev1.ConditionFalse))
 		})
 		if err != nil {
 			return ignoreIfStopped(ctx, err)
 		}
 		target := nodes.Items[n%len(nodes.Items)].Name
 		err := st.Kube.CoreV1().Pods(pod.Namespace).Bind(ctx, &corev1.Binding{
-			ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name}, Target: corev1.ObjectReference{Kind: "Node", Name: target},
+			ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name},
+			Target:     corev1.ObjectReference{Kind: "Node", Name: target},
 		}, metav1.CreateOptions{})
 		if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
 			return ignoreIfStopped(ctx, fmt.Errorf("binding pod %s/%s: %w", pod.Namespace, pod.Name, err))

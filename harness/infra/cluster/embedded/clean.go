@@ -129,7 +129,8 @@ func killMarked(ctx context.Context, match func(process.Mark) bool) ([]cluster.R
 			if err := stray.Identity.Kill(ctx); err != nil {
 				return removed, err
 			}
-			removed = append(removed, cluster.RemovedResource{Cluster: stray.Mark.Cluster, Kind: "process", What: describe(stray.Identity, stray.Mark.Name)})
+			removed = append(removed,
+				cluster.RemovedResource{Cluster: stray.Mark.Cluster, Kind: "process", What: describe(stray.Identity, stray.Mark.Name)})
 		}
 	}
 }

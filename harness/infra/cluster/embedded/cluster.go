@@ -155,7 +155,8 @@ var restartable = map[string]func(*probes, context.Context) error{
 // restartableProcess returns a component's process, or an error if it cannot be restarted.
 func (c *Cluster) restartableProcess(component string) (*process.Process, error) {
 	if restartable[component] == nil {
-		return nil, fmt.Errorf("cluster %s: %q cannot be restarted, only %s", c.cfg.Name, component, strings.Join(slices.Sorted(maps.Keys(restartable)), " and "))
+		return nil, fmt.Errorf("cluster %s: %q cannot be restarted, only %s", c.cfg.Name, component,
+			strings.Join(slices.Sorted(maps.Keys(restartable)), " and "))
 	}
 	if p := c.Processes()[component]; p != nil {
 		return p, nil

@@ -72,7 +72,8 @@ func TestCrashLogIsKept(t *testing.T) {
 	crash := "echo 'runtime: failed to create new OS thread'; i=0; while [ $i -lt 200 ]; do echo \"goroutine $i\"; i=$((i+1)); done; exit 2"
 	_, err := Up(context.Background(), Config{Options: cluster.Options{Logs: logs}, Root: root, Binaries: fakeBinaries(t, crash)})
 	exit, ok := errors.AsType[*process.ExitError](err)
-	if !ok || !strings.Contains(err.Error(), "exit status 2: runtime: failed to create new OS thread; see its log "+logs) || strings.Contains(err.Error(), "goroutine") {
+	if !ok || !strings.Contains(err.Error(), "exit status 2: runtime: failed to create new OS thread; see its log "+logs) ||
+		strings.Contains(err.Error(), "goroutine") {
 		t.Fatal(err)
 	}
 	if text, err := os.ReadFile(exit.LogPath); err != nil || !strings.Contains(string(text), "goroutine 199") {
@@ -176,7 +177,8 @@ func TestCleanChecksIdentity(t *testing.T) {
 	identity.Start--
 	dead := self
 	dead.Start--
-	writeTestState(t, root, &state{Name: "crashed", Owner: dead, Phase: phaseReady, Processes: []processState{{Name: etcdName, Identity: identity}}})
+	writeTestState(t, root, &state{Name: "crashed", Owner: dead, Phase: phaseReady,
+		Processes: []processState{{Name: etcdName, Identity: identity}}})
 	writeTestState(t, root, &state{Name: "living", Owner: self, Phase: phaseCreating})
 	mine := filepath.Join(root, "holiday-pictures")
 	half := filepath.Join(root, scratchPrefix+"gone-123")

@@ -270,7 +270,8 @@ func setGate(t *testing.T, client *kubernetes.Clientset, pod string, status core
 	defer watch.Stop()
 	patch := fmt.Sprintf(`{"status":{"conditions":[{"type":%q,"status":%q}]}}`, cluster.ReadinessGate, status)
 	begin := time.Now()
-	if _, err := client.CoreV1().Pods("default").Patch(t.Context(), pod, "application/strategic-merge-patch+json", []byte(patch), metav1.PatchOptions{}, "status"); err != nil {
+	if _, err := client.CoreV1().Pods("default").Patch(t.Context(), pod, "application/strategic-merge-patch+json",
+		[]byte(patch), metav1.PatchOptions{}, "status"); err != nil {
 		t.Fatal(err)
 	}
 	never := await.Context(t).Done()
@@ -424,7 +425,8 @@ func checkManagerRestart(t *testing.T, c *Cluster) {
 		t.Fatalf("the cluster failed of a stop that was asked for: %v", c.Err())
 	case <-time.After(time.Second): // a running controller manager reacts within milliseconds
 	}
-	if sets, err := client.AppsV1().ReplicaSets("default").List(t.Context(), metav1.ListOptions{LabelSelector: "app=orphan"}); err != nil || len(sets.Items) != 0 {
+	if sets, err := client.AppsV1().ReplicaSets("default").List(t.Context(), metav1.ListOptions{LabelSelector: "app=orphan"}); err != nil ||
+		len(sets.Items) != 0 {
 		t.Errorf("somebody reconciles although the controller manager was stopped: %v, %v", sets.Items, err)
 	}
 	lap("nobody reconciled")
@@ -454,8 +456,9 @@ func checkRefusedRestarts(t *testing.T, c *Cluster) {
 		err  error
 		want string
 	}{
-		"the start of what runs":          {c.StartComponent(t.Context(), cluster.ControllerManager), "kube-controller-manager is running"},
-		"what cannot come back":           {c.RestartComponent(t.Context(), etcdName), `"etcd" cannot be restarted, only kube-apiserver and kube-controller-manager`},
+		"the start of what runs": {c.StartComponent(t.Context(), cluster.ControllerManager), "kube-controller-manager is running"},
+		"what cannot come back": {c.RestartComponent(t.Context(), etcdName),
+			`"etcd" cannot be restarted, only kube-apiserver and kube-controller-manager`},
 		"the stop of what cannot be back": {c.StopComponent(t.Context(), kwokName), `"kwok" cannot be restarted`},
 	} {
 		if do.err == nil || !strings.Contains(do.err.Error(), do.want) {
@@ -500,7 +503,8 @@ func TestComponentExitFailsCluster(t *testing.T) {
 			case <-await.Context(t).Done():
 				t.Fatal("not noticed")
 			}
-			if err := up.Err(); err == nil || !strings.Contains(err.Error(), c.component) || !strings.Contains(err.Error(), "signal: killed") {
+			if err := up.Err(); err == nil || !strings.Contains(err.Error(), c.component) ||
+				!strings.Contains(err.Error(), "signal: killed") {
 				t.Error(err)
 			}
 		})

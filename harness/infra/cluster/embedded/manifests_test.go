@@ -42,7 +42,8 @@ func TestKwokConfig(t *testing.T) {
 		}
 	}
 	slices.Sort(stages)
-	want := []string{"node-heartbeat-with-lease", "node-initialize", "pod-complete", "pod-delete", "pod-left-over", "pod-ready", "pod-start", "pod-unready"}
+	want := []string{"node-heartbeat-with-lease", "node-initialize", "pod-complete", "pod-delete", "pod-left-over",
+		"pod-ready", "pod-start", "pod-unready"}
 	if !slices.Equal(stages, want) {
 		t.Errorf("stages %v, want %v", stages, want)
 	}

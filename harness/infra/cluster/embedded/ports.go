@@ -98,7 +98,8 @@ func candidatePorts(low, high int) ([]int, error) {
 		}
 	}
 	if len(out) == 0 {
-		return nil, fmt.Errorf("all ports in %d-%d are ephemeral here (net.ipv4.ip_local_port_range is %d-%d): none can be reserved safely", firstPort, lastPort, low, high)
+		return nil, fmt.Errorf("all ports in %d-%d are ephemeral here (net.ipv4.ip_local_port_range is %d-%d): none can be reserved safely",
+			firstPort, lastPort, low, high)
 	}
 	return out, nil
 }

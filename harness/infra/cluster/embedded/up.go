@@ -54,7 +54,8 @@ func create(cfg Config) (_ *Cluster, err error) {
 	if err := checkSpace(cfg.Root, freeBytes); err != nil {
 		return nil, err
 	}
-	c := &Cluster{cfg: cfg, layout: layout{clusterDir(cfg.Root, cfg.Name)}, processes: map[string]*process.Process{}, done: make(chan struct{})}
+	c := &Cluster{cfg: cfg, layout: layout{clusterDir(cfg.Root, cfg.Name)}, processes: map[string]*process.Process{},
+		done: make(chan struct{})}
 	if err := c.reserve(); err != nil {
 		return nil, err
 	}

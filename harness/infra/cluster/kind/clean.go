@@ -215,7 +215,8 @@ func awaitCommands(ctx context.Context, lay layout) error {
 		select {
 		case <-time.After(enginePollInterval):
 		case <-deadline:
-			return fmt.Errorf("process %d has been making a node of a cluster that nobody wants for %s: does the container engine hang?", running[0].PID, commandTimeout("run"))
+			return fmt.Errorf("process %d has been making a node of a cluster that nobody wants for %s: does the container engine hang?",
+				running[0].PID, commandTimeout("run"))
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}

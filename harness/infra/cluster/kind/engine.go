@@ -120,7 +120,8 @@ func (e engine) runWithTimeout(ctx context.Context, limit time.Duration, args ..
 func (e engine) output(ctx context.Context, limit time.Duration, args ...string) (out, output string, err error) {
 	if limit > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s %s: %w within %s: does the container engine hang?", e.name, args[0], errTimeout, limit))
+		ctx, cancel = context.WithTimeoutCause(ctx, limit,
+			fmt.Errorf("%s %s: %w within %s: does the container engine hang?", e.name, args[0], errTimeout, limit))
 		defer cancel()
 	}
 	var stdout, stderr bytes.Buffer
@@ -275,7 +276,8 @@ func parseContainer(raw string) ([]container, error) {
 	}
 	var out []container
 	for _, c := range all {
-		found := container{ID: c.ID, Name: strings.TrimPrefix(c.Name, "/"), Cluster: c.Config.Labels[clusterLabel], Running: c.State.Running}
+		found := container{ID: c.ID, Name: strings.TrimPrefix(c.Name, "/"), Cluster: c.Config.Labels[clusterLabel],
+			Running: c.State.Running}
 		for _, m := range c.Mounts {
 			if m.Destination == markMount {
 				found.Mark = m.Source

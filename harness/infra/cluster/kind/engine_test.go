@@ -110,12 +110,15 @@ func TestNetworkUsesDefaultMTU(t *testing.T) {
 		"podman finds its own": {"podman", "echo 1460", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			calls := withPrograms(t, map[string]string{tt.engine: `case "$*" in "network inspect bridge"*) ` + tt.bridge + ` ;; "network inspect"*) exit 1 ;; esac`})
+			calls := withPrograms(t,
+				map[string]string{tt.engine: `case "$*" in "network inspect bridge"*) ` + tt.bridge +
+					` ;; "network inspect"*) exit 1 ;; esac`})
 			if err := (engine{name: tt.engine}).makeNetwork(t.Context(), "/r", "reckon-1"); err != nil {
 				t.Fatal(err)
 			}
 			got := calls()
-			if !strings.Contains(got, "network create") || !strings.Contains(got, tt.want) || tt.want == "" && strings.Contains(got, "mtu=") {
+			if !strings.Contains(got, "network create") || !strings.Contains(got, tt.want) ||
+				tt.want == "" && strings.Contains(got, "mtu=") {
 				t.Errorf("want %q in\n%s", tt.want, got)
 			}
 		})
@@ -156,7 +159,9 @@ func TestImagesAreUnpackedByTheNodesOwnSnapshotter(t *testing.T) {
 		"another error": {`echo "ctr: unexpected media type" >&2; exit 1`, "unexpected media type"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			calls := withPrograms(t, map[string]string{"docker": `case "$*" in ps*) echo node ;; inspect*) echo control-plane ;; *"config dump") cat config ;; *import*) ` + tt.imports + ` ;; esac`})
+			calls := withPrograms(t,
+				map[string]string{"docker": `case "$*" in ps*) echo node ;; inspect*) echo control-plane ;; *"config dump") cat config ;; *import*) ` +
+					tt.imports + ` ;; esac`})
 			bin := os.Getenv("PATH")
 			if err := os.WriteFile(filepath.Join(bin, "config"), []byte(config), 0o644); err != nil {
 				t.Fatal(err)

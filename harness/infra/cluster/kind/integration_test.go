@@ -140,7 +140,8 @@ func TestWorkloadRunsFromLoadedImage(t *testing.T) {
 func helloImage(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	cmd := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-ldflags=-s -w", "-o", filepath.Join(dir, "hello"), "./testdata/hello")
+	cmd := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-ldflags=-s -w", "-o",
+		filepath.Join(dir, "hello"), "./testdata/hello")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
@@ -180,7 +181,8 @@ func deployHello(t *testing.T, client clientset.Interface) {
 				ObjectMeta: metav1.ObjectMeta{Labels: labels},
 				Spec: corev1.PodSpec{
 					SecurityContext: &corev1.PodSecurityContext{SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault}},
-					Containers:      []corev1.Container{{Name: "hello", Image: helloRef, ImagePullPolicy: corev1.PullNever, ReadinessProbe: probe}},
+					Containers: []corev1.Container{{Name: "hello", Image: helloRef, ImagePullPolicy: corev1.PullNever,
+						ReadinessProbe: probe}},
 				},
 			},
 		},

@@ -169,7 +169,8 @@ func TestCleanRemovesAbandonedClusters(t *testing.T) {
 				name            string
 				alive, detached bool
 				phase           string
-			}{{"running", true, false, phaseReady}, {"played", false, true, phaseReady}, {"crashed", false, false, phaseReady}, {"half", false, true, phaseCreating}} {
+			}{{"running", true, false, phaseReady}, {"played", false, true, phaseReady}, {"crashed", false, false, phaseReady},
+				{"half", false, true, phaseCreating}} {
 				writeState(t, root, c.name, c.alive, c.detached, c.phase)
 				f.node(c.name+"-control-plane", c.name, layoutOf(root, c.name).mark())
 			}
@@ -329,7 +330,8 @@ func TestHostChecksSuggestRemedies(t *testing.T) {
 			fatal++
 		}
 	}
-	for _, want := range []string{"sysctl -w fs.inotify.max_user_instances=512", "sysctl -w fs.inotify.max_user_watches=524288", "default-ulimits", "failCgroupV1", "CAP_SYS_RESOURCE"} {
+	for _, want := range []string{"sysctl -w fs.inotify.max_user_instances=512", "sysctl -w fs.inotify.max_user_watches=524288",
+		"default-ulimits", "failCgroupV1", "CAP_SYS_RESOURCE"} {
 		if !strings.Contains(text.String(), want) {
 			t.Errorf("no %q in\n%s", want, text.String())
 		}
@@ -347,9 +349,11 @@ func TestPatchesFollowTheHost(t *testing.T) {
 		want     []string
 		unwanted []string
 	}{
-		"cgroup v2":              {host{cgroup: 2, capabilities: full}, nil, []string{"failCgroupV1", "SystemdCgroup", "restrict_oom_score_adj"}},
-		"cgroup v1":              {host{cgroup: 1, capabilities: full}, []string{"failCgroupV1: false", "SystemdCgroup = false"}, []string{"restrict_oom_score_adj"}},
-		"without SYS_RESOURCE":   {host{cgroup: 2, capabilities: full &^ (1 << capSysResource)}, []string{"restrict_oom_score_adj = true"}, []string{"failCgroupV1"}},
+		"cgroup v2": {host{cgroup: 2, capabilities: full}, nil, []string{"failCgroupV1", "SystemdCgroup", "restrict_oom_score_adj"}},
+		"cgroup v1": {host{cgroup: 1, capabilities: full}, []string{"failCgroupV1: false", "SystemdCgroup = false"},
+			[]string{"restrict_oom_score_adj"}},
+		"without SYS_RESOURCE": {host{cgroup: 2, capabilities: full &^ (1 << capSysResource)},
+			[]string{"restrict_oom_score_adj = true"}, []string{"failCgroupV1"}},
 		"v1 and no SYS_RESOURCE": {host{cgroup: 1}, []string{"failCgroupV1: false", "restrict_oom_score_adj = true"}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -366,7 +370,8 @@ func TestPatchesFollowTheHost(t *testing.T) {
 					t.Errorf("%q in\n%s", no, text)
 				}
 			}
-			if len(c.Nodes) != 3 || c.Nodes[0].Role != "control-plane" || c.Nodes[2].Role != "worker" || c.Nodes[2].ExtraMounts[0].HostPath != "/r/c/mark" {
+			if len(c.Nodes) != 3 || c.Nodes[0].Role != "control-plane" || c.Nodes[2].Role != "worker" ||
+				c.Nodes[2].ExtraMounts[0].HostPath != "/r/c/mark" {
 				t.Errorf("nodes %+v", c.Nodes)
 			}
 			if !strings.Contains(text, "kind: KubeProxyConfiguration\nlogging:\n  verbosity: 4") {
@@ -385,11 +390,13 @@ func TestEachNodeHasRoutesToTheOthersAndItsOwnRange(t *testing.T) {
 	for i, name := range []string{"a", "b", "c"} {
 		known[name] = corev1.Node{
 			ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: corev1.NodeSpec{PodCIDR: fmt.Sprintf("10.244.%d.0/24", i)},
-			Status: corev1.NodeStatus{Addresses: []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: fmt.Sprintf("172.18.0.%d", i+2)}}},
+			Status: corev1.NodeStatus{Addresses: []corev1.NodeAddress{{Type: corev1.NodeInternalIP,
+				Address: fmt.Sprintf("172.18.0.%d", i+2)}}},
 		}
 	}
 	script := networkScript("b", known)
-	for _, want := range []string{"ip route replace 10.244.0.0/24 via 172.18.0.2\n", "ip route replace 10.244.2.0/24 via 172.18.0.4\n", "10-reckon.conflist"} {
+	for _, want := range []string{"ip route replace 10.244.0.0/24 via 172.18.0.2\n",
+		"ip route replace 10.244.2.0/24 via 172.18.0.4\n", "10-reckon.conflist"} {
 		if !strings.Contains(script, want) {
 			t.Errorf("no %q in\n%s", want, script)
 		}
@@ -398,14 +405,16 @@ func TestEachNodeHasRoutesToTheOthersAndItsOwnRange(t *testing.T) {
 		t.Errorf("a route to itself:\n%s", script)
 	}
 	conf, err := cniConfig("10.244.1.0/24", 1400)
-	if err != nil || !strings.Contains(string(conf), `"subnet": "10.244.1.0/24"`) || !strings.Contains(string(conf), `"mtu": 1400`) || !json.Valid(conf) {
+	if err != nil || !strings.Contains(string(conf), `"subnet": "10.244.1.0/24"`) || !strings.Contains(string(conf), `"mtu": 1400`) ||
+		!json.Valid(conf) {
 		t.Errorf("%s, %v", conf, err)
 	}
 }
 
 func TestMarksNameTheirCluster(t *testing.T) {
 	t.Parallel()
-	for mark, want := range map[string]string{"/r/a/mark": "a", "/r/a-1/mark": "a-1", "/r/a": "", "/other/a/mark": "", "/r/a/b/mark": "", "/r/../x/mark": "", "": ""} {
+	for mark, want := range map[string]string{"/r/a/mark": "a", "/r/a-1/mark": "a-1", "/r/a": "", "/other/a/mark": "",
+		"/r/a/b/mark": "", "/r/../x/mark": "", "": ""} {
 		name, ok := markedName("/r", mark)
 		if ok != (want != "") || ok && name != want {
 			t.Errorf("%s: %q, %t", mark, name, ok)
@@ -437,7 +446,8 @@ Run 'docker run --help' for more information
 	if !strings.Contains(line, "unable to apply caps") {
 		t.Errorf("kept %q", line)
 	}
-	for text, want := range map[string]string{line: "lacks a capability", "privileged mode is not allowed": "let the engine allow", "no such image": ""} {
+	for text, want := range map[string]string{line: "lacks a capability", "privileged mode is not allowed": "let the engine allow",
+		"no such image": ""} {
 		if got := privilegedHint(errors.New(text)); want == "" && got != "" || !strings.Contains(got, want) {
 			t.Errorf("%s: %q, want %q", text, got, want)
 		}
@@ -504,7 +514,8 @@ func TestFailedRemovalIsRetriedOnce(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			err = (&Cluster{cfg: cfg, engine: engine{name: "docker"}, layout: layoutOf(root, "mine"), done: make(chan struct{})}).Down(t.Context())
+			err = (&Cluster{cfg: cfg, engine: engine{name: "docker"}, layout: layoutOf(root, "mine"),
+				done: make(chan struct{})}).Down(t.Context())
 			if !c.left {
 				if err != nil || len(f.left()) > 0 {
 					t.Errorf("left %v, error %v", f.left(), err)
@@ -514,7 +525,8 @@ func TestFailedRemovalIsRetriedOnce(t *testing.T) {
 			if cluster.AsCleanupError(err) == nil {
 				t.Fatalf("error %v, want one that says what is left", err)
 			}
-			for _, want := range []string{"kind cluster mine", layoutOf(root, "mine").dir, "`reckon clean`", "mine-control-plane is not removed", "the daemon is busy", "tried twice"} {
+			for _, want := range []string{"kind cluster mine", layoutOf(root, "mine").dir, "`reckon clean`",
+				"mine-control-plane is not removed", "the daemon is busy", "tried twice"} {
 				if !strings.Contains(err.Error(), want) {
 					t.Errorf("no %q in %v", want, err)
 				}
@@ -545,7 +557,8 @@ func TestFailedCleanupReportsLeftovers(t *testing.T) {
 func TestHungEngineTimesOut(t *testing.T) {
 	f := newFakeEngine(t)
 	f.write("hangs", "")
-	if _, err := (engine{name: "docker"}).runWithTimeout(t.Context(), 50*time.Millisecond, "info"); !errors.Is(err, errTimeout) || !strings.Contains(err.Error(), "docker info: no answer within 50ms") {
+	if _, err := (engine{name: "docker"}).runWithTimeout(t.Context(), 50*time.Millisecond, "info"); !errors.Is(err, errTimeout) ||
+		!strings.Contains(err.Error(), "docker info: no answer within 50ms") {
 		t.Errorf("at the limit of a command: %v", err)
 	}
 	stop := errors.New("stopped by a test")
@@ -563,7 +576,8 @@ func TestHungEngineTimesOut(t *testing.T) {
 
 func TestOnlyWaitHasNoTimeout(t *testing.T) {
 	t.Parallel()
-	for _, command := range []string{"info", "version", "ps", "inspect", "image", "images", "network", "run", "rm", "rmi", "load", "pull", "another"} {
+	for _, command := range []string{"info", "version", "ps", "inspect", "image", "images", "network", "run",
+		"rm", "rmi", "load", "pull", "another"} {
 		if commandTimeout(command) <= 0 {
 			t.Errorf("%s may take for ever", command)
 		}

@@ -154,5 +154,6 @@ func (e engine) dropNetwork(ctx context.Context, root string) (bool, error) {
 // matches the messages of docker, nerdctl and podman (pkg/domain/infra/abi/network.go, NetworkRm).
 func isInUseOrNotFound(err error) bool {
 	text := err.Error()
-	return slices.ContainsFunc([]string{"active endpoints", "in use", "being used", "not found"}, func(output string) bool { return strings.Contains(text, output) })
+	return slices.ContainsFunc([]string{"active endpoints", "in use", "being used", "not found"},
+		func(output string) bool { return strings.Contains(text, output) })
 }

@@ -43,14 +43,22 @@ func TestNodeImageFallbacks(t *testing.T) {
 		want, says              string
 		pulls                   int
 	}{
-		"by digest":                  {"docker", none + `: > there ;; esac`, "v1.36.4", false, pinnedImage("v1.36.4"), "", 1},
-		"loaded from a file":         {"docker", `case "$*" in image*sha256*) exit 1 ;; image*) echo sha256:1 ;; esac`, "v1.36.4", false, "kindest/node:v1.36.4", "", 0},
-		"podman wants a digest only": {"podman", none + `: > there ;; esac`, "v1.36.4", false, "docker.io/kindest/node@sha256:099e049362a1526b2db71494e1947aae99bd16290d7c895f2b7ea312e3cbfaed", "", 1},
-		"the line hiccups":           {"docker", none + `[ $(cat calls | sed -n '/ pull /p' | wc -l) -gt 1 ] || { echo "TLS handshake timeout" >&2; exit 1; } ;; esac`, "v1.36.4", false, pinnedImage("v1.36.4"), "", 2},
-		"not published, built":       {"docker", none + `echo "manifest unknown" >&2; exit 1 ;; esac`, "v1.37.2", true, "localhost/reckon/kind-node:v1", "", 1},
-		"not published":              {"docker", none + `echo "manifest unknown" >&2; exit 1 ;; esac`, "v1.37.2", false, "", "kindest/node:v1.37.2 is not here and cannot be pulled: docker pull: exit status 1: manifest unknown (releases of kind have images of Kubernetes v1.37.0, v1.36.4, ", 1},
-		"a full disk":                {"docker", none + `echo "no space left on device" >&2; exit 1 ;; esac`, "v1.36.4", false, "", "no space left on device", 1},
-		"no registry":                {"docker", none + `echo "no route to host" >&2; exit 1 ;; esac`, "v1.36.4", false, "", "no route to host", pullAttempts},
+		"by digest": {"docker", none + `: > there ;; esac`, "v1.36.4", false, pinnedImage("v1.36.4"), "", 1},
+		"loaded from a file": {"docker", `case "$*" in image*sha256*) exit 1 ;; image*) echo sha256:1 ;; esac`,
+			"v1.36.4", false, "kindest/node:v1.36.4", "", 0},
+		"podman wants a digest only": {"podman", none + `: > there ;; esac`, "v1.36.4", false,
+			"docker.io/kindest/node@sha256:099e049362a1526b2db71494e1947aae99bd16290d7c895f2b7ea312e3cbfaed", "", 1},
+		"the line hiccups": {"docker",
+			none + `[ $(cat calls | sed -n '/ pull /p' | wc -l) -gt 1 ] || { echo "TLS handshake timeout" >&2; exit 1; } ;; esac`,
+			"v1.36.4", false, pinnedImage("v1.36.4"), "", 2},
+		"not published, built": {"docker", none + `echo "manifest unknown" >&2; exit 1 ;; esac`, "v1.37.2",
+			true, "localhost/reckon/kind-node:v1", "", 1},
+		"not published": {"docker", none + `echo "manifest unknown" >&2; exit 1 ;; esac`, "v1.37.2",
+			false, "", "kindest/node:v1.37.2 is not here and cannot be pulled: docker pull: exit status 1: manifest unknown (releases of kind have images of Kubernetes v1.37.0, v1.36.4, ", 1},
+		"a full disk": {"docker", none + `echo "no space left on device" >&2; exit 1 ;; esac`,
+			"v1.36.4", false, "", "no space left on device", 1},
+		"no registry": {"docker", none + `echo "no route to host" >&2; exit 1 ;; esac`, "v1.36.4",
+			false, "", "no route to host", pullAttempts},
 	} {
 		t.Run(name, func(t *testing.T) {
 			calls := withPrograms(t, map[string]string{tt.engine: tt.script})

@@ -115,13 +115,18 @@ func (h host) checks(nodes int) []HostCheck {
 	out := []HostCheck{
 		atLeast("inotify instances", h.instances, instancesPerNode*nodes, "sysctl -w fs.inotify.max_user_instances=512", false),
 		atLeast("inotify watches", h.watches, watchesPerNode*nodes, "sysctl -w fs.inotify.max_user_watches=524288", false),
-		{OK: h.files == 0 || h.files >= wantFiles, Message: fmt.Sprintf("%s open files allowed in a container, %d wanted (the engine's default-ulimits)", orUnlimited(h.files), wantFiles)},
-		{OK: h.memory >= need, Fatal: h.memory < need/2, Message: fmt.Sprintf("%d MB of memory available, %d MB wanted with %d node(s)", h.memory>>20, need>>20, nodes)},
-		{OK: h.disk >= wantDisk, Fatal: h.disk < wantDisk/3, Message: fmt.Sprintf("%d GB free on the engine's disk, %d GB wanted", h.disk>>30, int64(wantDisk)>>30)},
+		{OK: h.files == 0 || h.files >= wantFiles,
+			Message: fmt.Sprintf("%s open files allowed in a container, %d wanted (the engine's default-ulimits)",
+				orUnlimited(h.files), wantFiles)},
+		{OK: h.memory >= need, Fatal: h.memory < need/2,
+			Message: fmt.Sprintf("%d MB of memory available, %d MB wanted with %d node(s)", h.memory>>20, need>>20, nodes)},
+		{OK: h.disk >= wantDisk, Fatal: h.disk < wantDisk/3,
+			Message: fmt.Sprintf("%d GB free on the engine's disk, %d GB wanted", h.disk>>30, int64(wantDisk)>>30)},
 		{OK: true, Message: describeCgroup(h.cgroup)},
 	}
 	if h.missingSysResource() {
-		out = append(out, HostCheck{OK: true, Message: "no CAP_SYS_RESOURCE, not even privileged: containers keep the OOM score of their node"})
+		out = append(out, HostCheck{OK: true,
+			Message: "no CAP_SYS_RESOURCE, not even privileged: containers keep the OOM score of their node"})
 	}
 	return out
 }
@@ -161,7 +166,8 @@ func CheckHost(ctx context.Context, root string, nodes int) []HostCheck {
 		return append(out, HostCheck{Fatal: true, Message: err.Error()})
 	}
 	if image == "" {
-		return append(out, HostCheck{OK: true, Message: "privileged containers and limits: seen once the engine has a node image (reckon cluster up --provider kind)"})
+		return append(out, HostCheck{OK: true,
+			Message: "privileged containers and limits: seen once the engine has a node image (reckon cluster up --provider kind)"})
 	}
 	h, err := e.probe(ctx, root, image)
 	if err != nil {

@@ -235,7 +235,8 @@ func (c *Cluster) connect() error {
 // nodes returns kind's handles for the cluster's nodes. kind's call takes no context, so it keeps
 // running in the background if ctx ends.
 func (c *Cluster) nodes(ctx context.Context) ([]nodes.Node, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, commandTimeout("ps"), fmt.Errorf("listing the nodes: %w within %s", errTimeout, commandTimeout("ps")))
+	ctx, cancel := context.WithTimeoutCause(ctx, commandTimeout("ps"),
+		fmt.Errorf("listing the nodes: %w within %s", errTimeout, commandTimeout("ps")))
 	defer cancel()
 	var all []nodes.Node
 	result := make(chan error, 1)

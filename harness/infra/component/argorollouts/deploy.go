@@ -76,7 +76,8 @@ func Deploy(ctx context.Context, c DeployConfig) (*DeployedController, error) {
 	if err := d.applyAndWait(ctx); err != nil {
 		cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 		defer cancel()
-		return nil, errors.Join(fmt.Errorf("deploying the Argo Rollouts controller %s: %w", c.Version, err), client.Delete(cleanup, d.objects...))
+		return nil, errors.Join(fmt.Errorf("deploying the Argo Rollouts controller %s: %w", c.Version, err),
+			client.Delete(cleanup, d.objects...))
 	}
 	return d, nil
 }

@@ -55,7 +55,8 @@ func TestManifestsOfEveryVersionArePatched(t *testing.T) {
 	for version, dir := range modules(t) {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
-			objects, err := DeployConfig{Namespace: "ctl", Image: "localhost/reckon/argo-rollouts:x", Assets: dir, Version: version, Args: []string{"--rollout-threads", "3"}}.manifests()
+			objects, err := DeployConfig{Namespace: "ctl", Image: "localhost/reckon/argo-rollouts:x", Assets: dir,
+				Version: version, Args: []string{"--rollout-threads", "3"}}.manifests()
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -188,9 +189,11 @@ func TestMissingManifestsAreNamed(t *testing.T) {
 
 func TestProcessUsesConfiguredPorts(t *testing.T) {
 	t.Parallel()
-	for version, flag := range map[string]string{"v1.7.2": "--metricsport", "v1.8.2": "--metricsport", "v1.9.2": "--metricsPort", "v1.10.1": "--metricsPort"} {
+	for version, flag := range map[string]string{"v1.7.2": "--metricsport", "v1.8.2": "--metricsport",
+		"v1.9.2": "--metricsPort", "v1.10.1": "--metricsPort"} {
 		args := Config{Version: version, Kubeconfig: "/k", HealthPort: 1, MetricsPort: 2}.args()
-		if got := strings.Join(args, " "); !strings.Contains(got, flag+" 2 ") || !strings.Contains(got, "--leader-elect=false") || !strings.HasSuffix(got, "--qps 200 --burst 400") {
+		if got := strings.Join(args, " "); !strings.Contains(got, flag+" 2 ") || !strings.Contains(got, "--leader-elect=false") ||
+			!strings.HasSuffix(got, "--qps 200 --burst 400") {
 			t.Errorf("%s: %s", version, got)
 		}
 	}

@@ -49,7 +49,8 @@ func TestComponentsInACluster(t *testing.T) {
 	istiod := LoadImage(t, c, toolchain.Request{Component: "istiod"}, istio.User)
 	before := LoadImage(t, c, toolchain.Request{Component: "argo-rollouts", Version: older}, argorollouts.User)
 	lap("two images loaded")
-	mesh, err := istio.Install(t.Context(), istio.Config{REST: c.RESTConfig(), Assets: istiod.Artifact.Assets, Image: istiod.Ref, Progress: progress(t)})
+	mesh, err := istio.Install(t.Context(),
+		istio.Config{REST: c.RESTConfig(), Assets: istiod.Artifact.Assets, Image: istiod.Ref, Progress: progress(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,7 +59,8 @@ func TestComponentsInACluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	config := argorollouts.DeployConfig{
-		REST: c.RESTConfig(), Namespace: "drill-controller", WatchNamespace: "drill", Image: before.Ref, Assets: before.Artifact.Assets, Version: older,
+		REST: c.RESTConfig(), Namespace: "drill-controller", WatchNamespace: "drill", Image: before.Ref,
+		Assets: before.Artifact.Assets, Version: older,
 	}
 	controller, err := argorollouts.Deploy(t.Context(), config)
 	if err != nil {
@@ -234,7 +236,8 @@ func canaryWeight(t *testing.T, o *unstructured.Unstructured) int64 {
 func update(t *testing.T, client *incluster.Client, version string) {
 	t.Helper()
 	patch := fmt.Sprintf(`{"spec":{"template":{"metadata":{"annotations":{"version":%q}}}}}`, version)
-	_, err := client.Dynamic.Resource(rollouts).Namespace("drill").Patch(t.Context(), "demo", "application/merge-patch+json", []byte(patch), metav1.PatchOptions{})
+	_, err := client.Dynamic.Resource(rollouts).Namespace("drill").Patch(t.Context(), "demo",
+		"application/merge-patch+json", []byte(patch), metav1.PatchOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -284,7 +287,8 @@ func logs(t *testing.T, c *kind.Cluster, controller *argorollouts.DeployedContro
 			t.Parallel()
 			pod := talk(t, client, name, lines, code)
 			var got []string
-			if err := client.FollowLog(t.Context(), incluster.Container{Namespace: "default", Pod: pod.Name, Name: "main"}, func(line string) { got = append(got, line) }); err != nil {
+			if err := client.FollowLog(t.Context(), incluster.Container{Namespace: "default", Pod: pod.Name, Name: "main"},
+				func(line string) { got = append(got, line) }); err != nil {
 				t.Fatal(err)
 			}
 			if len(got) != lines+1 || got[lines] != "the last line has no end" {
@@ -400,8 +404,10 @@ func checkErrorMessages(t *testing.T, config argorollouts.DeployConfig) {
 		limit  time.Duration
 		want   []string
 	}{
-		{"no image", func(d *argorollouts.DeployConfig) { d.Image = "localhost/no/such:image" }, time.Minute, []string{"ErrImageNeverPull", "localhost/no/such:image"}},
-		{"no such flag", func(d *argorollouts.DeployConfig) { d.Args = []string{"--no-such-flag"} }, 15 * time.Second, []string{"unknown flag: --no-such-flag", "exit code 1", "15s is not enough"}},
+		{"no image", func(d *argorollouts.DeployConfig) { d.Image = "localhost/no/such:image" }, time.Minute,
+			[]string{"ErrImageNeverPull", "localhost/no/such:image"}},
+		{"no such flag", func(d *argorollouts.DeployConfig) { d.Args = []string{"--no-such-flag"} },
+			15 * time.Second, []string{"unknown flag: --no-such-flag", "exit code 1", "15s is not enough"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			d := config
@@ -433,7 +439,8 @@ func upgrade(t *testing.T, mesh *istio.Istio, img Image) {
 	if len(pods) != 2 || !slices.Contains(pods[0].Spec.Containers[0].Args, "1m0s") {
 		t.Errorf("%d pods, args %v", len(pods), pods[0].Spec.Containers[0].Args)
 	}
-	if _, err := mesh.Client.Kube.PolicyV1().PodDisruptionBudgets(mesh.Namespace()).Get(t.Context(), "istiod", metav1.GetOptions{}); err != nil {
+	if _, err := mesh.Client.Kube.PolicyV1().PodDisruptionBudgets(mesh.Namespace()).Get(t.Context(), "istiod",
+		metav1.GetOptions{}); err != nil {
 		t.Error(err)
 	}
 }
@@ -442,7 +449,8 @@ func replace(t *testing.T, c *kind.Cluster, controller *argorollouts.DeployedCon
 	tier.Wide.SkipUnlessEnabled(t) // compiles a second release
 	after := LoadImage(t, c, toolchain.Request{Component: "argo-rollouts", Version: newer}, argorollouts.User)
 	began := time.Now()
-	next, err := controller.Replace(t.Context(), argorollouts.DeployConfig{Image: after.Ref, Assets: after.Artifact.Assets, Version: newer}, argorollouts.WithoutIstio())
+	next, err := controller.Replace(t.Context(), argorollouts.DeployConfig{Image: after.Ref, Assets: after.Artifact.Assets, Version: newer},
+		argorollouts.WithoutIstio())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -467,7 +475,8 @@ func replace(t *testing.T, c *kind.Cluster, controller *argorollouts.DeployedCon
 	if err := next.Remove(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := next.Client.Kube.CoreV1().Pods(next.Log.Namespace).Get(t.Context(), next.Pod, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
+	if _, err := next.Client.Kube.CoreV1().Pods(next.Log.Namespace).Get(t.Context(), next.Pod,
+		metav1.GetOptions{}); !apierrors.IsNotFound(err) {
 		t.Errorf("pod %s: %v", next.Pod, err)
 	}
 }
@@ -475,7 +484,8 @@ func replace(t *testing.T, c *kind.Cluster, controller *argorollouts.DeployedCon
 // crash deletes the controller's pod without notifying the DeployedController.
 func crash(t *testing.T, controller *argorollouts.DeployedController) {
 	t.Helper()
-	if err := controller.Client.Kube.CoreV1().Pods(controller.Log.Namespace).Delete(t.Context(), controller.Pod, metav1.DeleteOptions{}); err != nil {
+	if err := controller.Client.Kube.CoreV1().Pods(controller.Log.Namespace).Delete(t.Context(), controller.Pod,
+		metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	select {

@@ -175,7 +175,8 @@ func hasKeepPolicy(o *unstructured.Unstructured) bool {
 
 // sameObject reports whether a and b identify the same object, ignoring the API version.
 func sameObject(a, b *unstructured.Unstructured) bool {
-	return a.GroupVersionKind().GroupKind() == b.GroupVersionKind().GroupKind() && a.GetNamespace() == b.GetNamespace() && a.GetName() == b.GetName()
+	return a.GroupVersionKind().GroupKind() == b.GroupVersionKind().GroupKind() && a.GetNamespace() == b.GetNamespace() &&
+		a.GetName() == b.GetName()
 }
 
 // releaseError adds the release name to err and joins multi-line template errors into one line. If

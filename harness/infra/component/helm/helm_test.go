@@ -73,7 +73,8 @@ func TestAReleaseFromInstallToUninstall(t *testing.T) {
 	want(t, "annotations", a.GetAnnotations(), map[string]string{
 		"meta.helm.sh/release-name": "demo", "meta.helm.sh/release-namespace": "drill", "helm.sh/resource-policy": "none",
 	})
-	if err := h.CheckNamesUnused(t.Context(), "other", "demo"); err == nil || !strings.Contains(err.Error(), "release demo already (deployed)") {
+	if err := h.CheckNamesUnused(t.Context(), "other", "demo"); err == nil ||
+		!strings.Contains(err.Error(), "release demo already (deployed)") {
 		t.Errorf("error %v", err)
 	}
 
@@ -144,7 +145,8 @@ func TestInvalidReleasesAreRejected(t *testing.T) {
 			want(t, "what was written", len(s.objects), 0)
 		})
 	}
-	if err := (&server{}).releases(t).Upgrade(t.Context(), "demo", demo("a"), nil); err == nil || !strings.Contains(err.Error(), "no Helm release demo") {
+	if err := (&server{}).releases(t).Upgrade(t.Context(), "demo", demo("a"), nil); err == nil ||
+		!strings.Contains(err.Error(), "no Helm release demo") {
 		t.Errorf("error %v", err)
 	}
 }
@@ -184,7 +186,9 @@ func TestReleaseSecretMatchesHelm(t *testing.T) {
 		t.Fatal(err)
 	}
 	want(t, "revisions", states(t, h, "demo"), []string{"3 superseded", "4 deployed"})
-	if all, err = h.history(t.Context(), "demo"); err != nil || !slices.ContainsFunc(all, func(r *release.Release) bool { return r.Version == 4 && r.Labels["team"] == "sail" }) {
+	if all, err = h.history(t.Context(), "demo"); err != nil || !slices.ContainsFunc(all, func(r *release.Release) bool {
+		return r.Version == 4 && r.Labels["team"] == "sail"
+	}) {
 		t.Errorf("a user's label is lost, %v", err)
 	}
 }

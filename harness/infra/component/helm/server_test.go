@@ -120,7 +120,8 @@ func (s *server) list(w http.ResponseWriter, r *http.Request) {
 }
 
 func fail(w http.ResponseWriter, code int, why string) {
-	respond(w, code, map[string]any{"kind": "Status", "apiVersion": "v1", "status": "Failure", "reason": why, "message": fmt.Sprint(code, ": ", why), "code": code})
+	respond(w, code, map[string]any{"kind": "Status", "apiVersion": "v1", "status": "Failure", "reason": why,
+		"message": fmt.Sprint(code, ": ", why), "code": code})
 }
 
 func respond(w http.ResponseWriter, code int, body any) {

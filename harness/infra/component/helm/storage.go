@@ -91,7 +91,8 @@ func secret(r *release.Release, written string) (*corev1.Secret, error) {
 	all := map[string]string{}
 	maps.Copy(all, r.Labels)
 	maps.Copy(all, map[string]string{
-		"name": r.Name, "owner": "helm", "status": r.Info.Status.String(), "version": strconv.Itoa(r.Version), written: strconv.FormatInt(time.Now().Unix(), 10),
+		"name": r.Name, "owner": "helm", "status": r.Info.Status.String(), "version": strconv.Itoa(r.Version),
+		written: strconv.FormatInt(time.Now().Unix(), 10),
 	})
 	return &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Name: secretName(r), Labels: all}, Type: secretType, Data: map[string][]byte{secretKey: data},

@@ -26,7 +26,8 @@ var permanentWaitReasons = []string{"ErrImageNeverPull", "InvalidImageName", "Cr
 func (c *Client) AwaitDeployment(ctx context.Context, namespace, name string) ([]corev1.Pod, error) {
 	for {
 		v, err := c.getDeploymentView(ctx, namespace, name)
-		if err == nil && rolledOut(v.deployment) && len(v.latest) == int(v.deployment.Status.Replicas) && !slices.ContainsFunc(v.latest, notReady) {
+		if err == nil && rolledOut(v.deployment) && len(v.latest) == int(v.deployment.Status.Replicas) &&
+			!slices.ContainsFunc(v.latest, notReady) {
 			return v.latest, nil
 		}
 		if err == nil && slices.ContainsFunc(v.latest, cannotBecomeReady) {

@@ -53,8 +53,10 @@ func TestADeploymentIsRolledOutWhenNothingOldIsLeft(t *testing.T) {
 		want   bool
 	}{
 		{"all of it", appsv1.DeploymentStatus{ObservedGeneration: 3, Replicas: 2, UpdatedReplicas: 2, AvailableReplicas: 2}, true},
-		{"seen before the change", appsv1.DeploymentStatus{ObservedGeneration: 2, Replicas: 2, UpdatedReplicas: 2, AvailableReplicas: 2}, false},
-		{"an old pod is left", appsv1.DeploymentStatus{ObservedGeneration: 3, Replicas: 3, UpdatedReplicas: 2, AvailableReplicas: 3}, false},
+		{"seen before the change", appsv1.DeploymentStatus{ObservedGeneration: 2, Replicas: 2, UpdatedReplicas: 2, AvailableReplicas: 2},
+			false},
+		{"an old pod is left", appsv1.DeploymentStatus{ObservedGeneration: 3, Replicas: 3, UpdatedReplicas: 2, AvailableReplicas: 3},
+			false},
 		{"the new ones are not available", appsv1.DeploymentStatus{ObservedGeneration: 3, Replicas: 2, UpdatedReplicas: 2}, false},
 	} {
 		d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Generation: 3}, Spec: appsv1.DeploymentSpec{Replicas: &two}, Status: c.status}
@@ -70,7 +72,8 @@ func TestOnlyPodsOfTheLatestTemplateCount(t *testing.T) {
 		return []metav1.OwnerReference{{Kind: kind, UID: types.UID(uid), Controller: new(true)}}
 	}
 	at := func(rev string) map[string]string { return map[string]string{revision: rev} }
-	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{UID: "d", Annotations: at("2"), Generation: 5}, Status: appsv1.DeploymentStatus{ObservedGeneration: 5}}
+	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{UID: "d", Annotations: at("2"), Generation: 5},
+		Status: appsv1.DeploymentStatus{ObservedGeneration: 5}}
 	sets := []appsv1.ReplicaSet{
 		{ObjectMeta: metav1.ObjectMeta{UID: "predecessor's", Annotations: at("2"), OwnerReferences: controller("Deployment", "gone")}},
 		{ObjectMeta: metav1.ObjectMeta{UID: "old", Annotations: at("1"), OwnerReferences: controller("Deployment", "d")}},
@@ -78,7 +81,8 @@ func TestOnlyPodsOfTheLatestTemplateCount(t *testing.T) {
 	}
 	pods := func() []corev1.Pod {
 		return []corev1.Pod{
-			{ObjectMeta: metav1.ObjectMeta{Name: "e", OwnerReferences: controller("ReplicaSet", "new"), DeletionTimestamp: new(metav1.Now())}},
+			{ObjectMeta: metav1.ObjectMeta{Name: "e", OwnerReferences: controller("ReplicaSet", "new"),
+				DeletionTimestamp: new(metav1.Now())}},
 			{ObjectMeta: metav1.ObjectMeta{Name: "d", OwnerReferences: controller("ReplicaSet", "new")}},
 			{ObjectMeta: metav1.ObjectMeta{Name: "c", OwnerReferences: controller("ReplicaSet", "old")}},
 			{ObjectMeta: metav1.ObjectMeta{Name: "b", OwnerReferences: controller("ReplicaSet", "predecessor's")}},

@@ -218,7 +218,8 @@ func (f *follower) read(ctx context.Context, previous, follow bool) error {
 func (f *follower) deliver(e entry, again []entry) ([]entry, error) {
 	if len(again) > 0 {
 		if want := again[0]; !e.at.Equal(want.at) || e.line != want.line {
-			return nil, fmt.Errorf("%w: the log of %s goes on with %q, not with %q", ErrLogIncomplete, f.of, shorten(e.line), shorten(want.line))
+			return nil, fmt.Errorf("%w: the log of %s goes on with %q, not with %q", ErrLogIncomplete, f.of,
+				shorten(e.line), shorten(want.line))
 		}
 		return again[1:], nil
 	}

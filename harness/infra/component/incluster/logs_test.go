@@ -62,7 +62,8 @@ func (k *kubelet) change(do func()) {
 
 func (k *kubelet) run(id string) {
 	k.change(func() {
-		k.status = corev1.ContainerStatus{Name: "main", ContainerID: id, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}
+		k.status = corev1.ContainerStatus{Name: "main", ContainerID: id,
+			State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}
 	})
 }
 
@@ -106,15 +107,17 @@ func (k *kubelet) serve(w http.ResponseWriter, r *http.Request) {
 	case gone:
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(http.StatusNotFound)
-		_ = json.NewEncoder(w).Encode(metav1.Status{TypeMeta: metav1.TypeMeta{Kind: "Status", APIVersion: "v1"}, Status: "Failure", Reason: metav1.StatusReasonNotFound, Code: 404})
+		_ = json.NewEncoder(w).Encode(metav1.Status{TypeMeta: metav1.TypeMeta{Kind: "Status", APIVersion: "v1"},
+			Status: "Failure", Reason: metav1.StatusReasonNotFound, Code: 404})
 	case strings.HasSuffix(r.URL.Path, "/log"):
 		k.log(w, r)
 	default:
 		w.Header().Set("Content-Type", "application/json")
 		_ = json.NewEncoder(w).Encode(corev1.Pod{
-			TypeMeta: metav1.TypeMeta{Kind: "Pod", APIVersion: "v1"}, ObjectMeta: metav1.ObjectMeta{Name: "pod", Namespace: "ns", UID: "uid"},
-			Spec:   corev1.PodSpec{Containers: []corev1.Container{{Name: "main"}}},
-			Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{status}},
+			TypeMeta:   metav1.TypeMeta{Kind: "Pod", APIVersion: "v1"},
+			ObjectMeta: metav1.ObjectMeta{Name: "pod", Namespace: "ns", UID: "uid"},
+			Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "main"}}},
+			Status:     corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{status}},
 		})
 	}
 }
@@ -193,7 +196,8 @@ func wantLines(t *testing.T, got []string, to int) {
 	t.Helper()
 	for i := range max(len(got), to) {
 		if i >= len(got) || i >= to || got[i] != "line "+strconv.Itoa(i) {
-			t.Fatalf("%d lines, want %d in order; the first other one is number %d: %q", len(got), to, i, got[min(i, len(got)):min(i+1, len(got))])
+			t.Fatalf("%d lines, want %d in order; the first other one is number %d: %q", len(got), to, i,
+				got[min(i, len(got)):min(i+1, len(got))])
 		}
 	}
 }
@@ -339,7 +343,8 @@ func TestKubeletMessagesAreNotLogLines(t *testing.T) {
 			t.Errorf("%q: %q, %v", text, e.line, err)
 		}
 	}
-	if _, err := parseEntry("unable to retrieve container logs for containerd://abc"); err == nil || !strings.Contains(err.Error(), "containerd://abc") {
+	if _, err := parseEntry("unable to retrieve container logs for containerd://abc"); err == nil ||
+		!strings.Contains(err.Error(), "containerd://abc") {
 		t.Errorf("error %v", err)
 	}
 }

@@ -58,7 +58,8 @@ type ManagedDeployment struct {
 // ControlDeployment starts watching an installed istiod and returns a handle to control it. The
 // caller must call Close.
 func ControlDeployment(ctx context.Context, i *Istio, cfg DeploymentConfig) (*ManagedDeployment, error) {
-	d := &ManagedDeployment{istio: i, cfg: cfg, watch: make(chan struct{}), removalMethod: map[string]string{}, changed: make(chan struct{})}
+	d := &ManagedDeployment{istio: i, cfg: cfg, watch: make(chan struct{}), removalMethod: map[string]string{},
+		changed: make(chan struct{})}
 	ctx, d.stop = context.WithCancel(ctx)
 	if err := d.observe(ctx); err != nil {
 		d.stop()
@@ -120,7 +121,8 @@ const gomaxprocsEnv = "GOMAXPROCS"
 // up to Istio 1.31. Later charts leave it to the Go runtime, whose minimum is 2. A missing chart is
 // reported later, when it is loaded.
 func chartSetsGOMAXPROCS(assets string) bool {
-	template, err := os.ReadFile(filepath.Join(assets, "manifests", "charts", "istio-control", "istio-discovery", "templates", "deployment.yaml"))
+	template, err := os.ReadFile(filepath.Join(assets, "manifests", "charts", "istio-control", "istio-discovery",
+		"templates", "deployment.yaml"))
 	return err != nil || bytes.Contains(template, []byte(gomaxprocsEnv))
 }
 
@@ -182,7 +184,8 @@ func rolling(maxSurge int) map[string]any {
 
 // sameTemplate reports whether two specs produce the same pod template.
 func sameTemplate(a, b component.IstiodSpec) bool {
-	return a.Version == b.Version && a.ConnectionAge == b.ConnectionAge && a.RequestLimit == b.RequestLimit && a.MemoryLimit == b.MemoryLimit &&
+	return a.Version == b.Version && a.ConnectionAge == b.ConnectionAge && a.RequestLimit == b.RequestLimit &&
+		a.MemoryLimit == b.MemoryLimit &&
 		cpus(a) == cpus(b) && a.CPULimit == b.CPULimit && slices.Equal(a.Args, b.Args)
 }
 
@@ -205,7 +208,8 @@ func (d *ManagedDeployment) patch(ctx context.Context, subresource string, patch
 	if subresource != "" {
 		sub = append(sub, subresource)
 	}
-	_, err = d.cfg.Kube.AppsV1().Deployments(d.istio.Namespace()).Patch(ctx, deployment, types.MergePatchType, body, metav1.PatchOptions{FieldManager: fieldManager}, sub...)
+	_, err = d.cfg.Kube.AppsV1().Deployments(d.istio.Namespace()).Patch(ctx, deployment, types.MergePatchType,
+		body, metav1.PatchOptions{FieldManager: fieldManager}, sub...)
 	if err != nil {
 		return fmt.Errorf("patching the deployment of istiod: %w", err)
 	}
@@ -219,7 +223,8 @@ const fieldManager = "reckon-script"
 // refused. While the PDB's status is out of date, client-go retries every ten seconds, up to ten
 // times (rest/request.go, v0.37.2).
 func (d *ManagedDeployment) Evict(ctx context.Context, names []string, how component.Eviction) (refused []string, err error) {
-	end, ok := map[string]func(context.Context, string) error{"eviction": d.evictPod, "delete": d.deletePod, "force": d.forcePod}[how.Method]
+	end, ok := map[string]func(context.Context, string) error{"eviction": d.evictPod, "delete": d.deletePod,
+		"force": d.forcePod}[how.Method]
 	if !ok {
 		return nil, fmt.Errorf("pods are not evicted by %q, expected eviction, delete or force", how.Method)
 	}
@@ -269,7 +274,8 @@ func (d *ManagedDeployment) markTerminating(name string) {
 }
 
 func (d *ManagedDeployment) evictPod(ctx context.Context, name string) error {
-	return d.cfg.Kube.PolicyV1().Evictions(d.istio.Namespace()).Evict(ctx, &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: d.istio.Namespace()}})
+	return d.cfg.Kube.PolicyV1().Evictions(d.istio.Namespace()).Evict(ctx,
+		&policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: d.istio.Namespace()}})
 }
 
 func (d *ManagedDeployment) deletePod(ctx context.Context, name string) error {
@@ -315,7 +321,8 @@ func (d *ManagedDeployment) AwaitReady(ctx context.Context, replicas int, limit 
 			if err := context.Cause(ctx); !errors.Is(err, component.ErrNotReached) {
 				return err
 			}
-			return fmt.Errorf("%d replicas of istiod, all Ready: %w within %s (%d are there, %d Ready)", replicas, component.ErrNotReached, limit, there, ready)
+			return fmt.Errorf("%d replicas of istiod, all Ready: %w within %s (%d are there, %d Ready)",
+				replicas, component.ErrNotReached, limit, there, ready)
 		}
 	}
 }

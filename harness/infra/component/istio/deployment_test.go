@@ -61,15 +61,17 @@ func newDeploymentFixture(t *testing.T, pods ...string) *deploymentFixture {
 		t.Fatal(err)
 	}
 	var err error
-	h.ManagedDeployment, err = ControlDeployment(t.Context(), &Istio{Client: &incluster.Client{Kube: h.kube}, config: Config{Namespace: Namespace}}, DeploymentConfig{
-		Kube: h.kube, Clock: frozenClock{},
-		Metrics: func(string) incluster.Endpoint { return incluster.Endpoint{} },
-		Chart:   func(context.Context, string, *Config) error { return nil },
-		Observer: Observer{
-			Now: func() time.Duration { return 0 }, OnReady: func([]Endpoint) {}, OnStart: func(context.Context, string, incluster.Endpoint, int) {},
-			OnEvent: h.event, Fail: func(err error) { h.mu.Lock(); defer h.mu.Unlock(); h.failed = errors.Join(h.failed, err) },
-		},
-	})
+	h.ManagedDeployment, err = ControlDeployment(t.Context(),
+		&Istio{Client: &incluster.Client{Kube: h.kube}, config: Config{Namespace: Namespace}}, DeploymentConfig{
+			Kube: h.kube, Clock: frozenClock{},
+			Metrics: func(string) incluster.Endpoint { return incluster.Endpoint{} },
+			Chart:   func(context.Context, string, *Config) error { return nil },
+			Observer: Observer{
+				Now: func() time.Duration { return 0 }, OnReady: func([]Endpoint) {},
+				OnStart: func(context.Context, string, incluster.Endpoint, int) {},
+				OnEvent: h.event, Fail: func(err error) { h.mu.Lock(); defer h.mu.Unlock(); h.failed = errors.Join(h.failed, err) },
+			},
+		})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +92,8 @@ func (h *deploymentFixture) event(e recording.Replica) {
 // update creates or updates a pod.
 func (h *deploymentFixture) update(name string, ready bool, change func(*corev1.Pod)) {
 	h.t.Helper()
-	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: Namespace, UID: types.UID(name), Labels: map[string]string{"app": "istiod"}}}
+	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: Namespace, UID: types.UID(name),
+		Labels: map[string]string{"app": "istiod"}}}
 	status := corev1.ConditionFalse
 	if ready {
 		status = corev1.ConditionTrue
@@ -130,7 +133,8 @@ func TestPodLifecycleEvents(t *testing.T) {
 	if got := h.Replicas(); !slices.Equal(got, []string{"a", "b"}) {
 		t.Errorf("replicas %v", got)
 	}
-	if err := h.AwaitReady(t.Context(), 2, 50*time.Millisecond); !errors.Is(err, component.ErrNotReached) || !strings.Contains(err.Error(), "2 are there, 1 Ready") {
+	if err := h.AwaitReady(t.Context(), 2, 50*time.Millisecond); !errors.Is(err, component.ErrNotReached) ||
+		!strings.Contains(err.Error(), "2 are there, 1 Ready") {
 		t.Errorf("error %v", err)
 	}
 	h.update("b", true, nil)
@@ -193,7 +197,8 @@ func TestContainerExitFailsRun(t *testing.T) {
 	h.update("a", false, func(p *corev1.Pod) {
 		p.Status.ContainerStatuses = []corev1.ContainerStatus{{RestartCount: 1, State: ended}}
 	})
-	if err := h.AwaitReady(t.Context(), 9, limit); err == nil || !strings.Contains(err.Error(), "replica a of istiod ended by itself") || !strings.Contains(err.Error(), "137 (OOMKilled)") {
+	if err := h.AwaitReady(t.Context(), 9, limit); err == nil || !strings.Contains(err.Error(), "replica a of istiod ended by itself") ||
+		!strings.Contains(err.Error(), "137 (OOMKilled)") {
 		t.Errorf("error %v", err)
 	}
 }
@@ -278,11 +283,19 @@ func TestUnsupportedPodOperations(t *testing.T) {
 		do   func() error
 		want string
 	}{
-		"a signal":                {func() error { _, err := h.Evict(ctx, []string{"a"}, component.Eviction{Method: "SIGKILL"}); return err }, "eviction, delete or force"},
-		"one that is not there":   {func() error { _, err := h.Evict(ctx, []string{"x"}, component.Eviction{Method: "force"}); return err }, "there are a"},
+		"a signal": {func() error {
+			_, err := h.Evict(ctx, []string{"a"}, component.Eviction{Method: "SIGKILL"})
+			return err
+		}, "eviction, delete or force"},
+		"one that is not there": {func() error {
+			_, err := h.Evict(ctx, []string{"x"}, component.Eviction{Method: "force"})
+			return err
+		}, "there are a"},
 		"a restart before any":    {func() error { return h.Restart(ctx, component.IstiodSpec{Replicas: 1}, 1) }, "not deployed yet"},
 		"a restart without surge": {func() error { return h.Restart(ctx, component.IstiodSpec{Replicas: 1}, 0) }, "surge of 0"},
-		"Go's own GOMAXPROCS":     {func() error { return h.Deploy(ctx, component.IstiodSpec{Replicas: 1, DefaultGOMAXPROCS: true}) }, "always sets GOMAXPROCS"},
+		"Go's own GOMAXPROCS": {func() error {
+			return h.Deploy(ctx, component.IstiodSpec{Replicas: 1, DefaultGOMAXPROCS: true})
+		}, "always sets GOMAXPROCS"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if err := c.do(); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -309,12 +322,16 @@ func TestChartMatchesSpec(t *testing.T) {
 		}
 		return d
 	}
-	d := deploymentOf(t, component.IstiodSpec{Replicas: 4, ConnectionAge: time.Minute, RequestLimit: 2.5, CPUs: 2, MemoryLimit: 1 << 30, Args: []string{"--shutdownDuration=1s"}}, rolling(3))
-	if roll := d.Spec.Strategy.RollingUpdate; *d.Spec.Replicas != 4 || roll.MaxSurge.String() != "3" || roll.MaxUnavailable.String() != "0" {
+	d := deploymentOf(t, component.IstiodSpec{Replicas: 4, ConnectionAge: time.Minute, RequestLimit: 2.5,
+		CPUs: 2, MemoryLimit: 1 << 30, Args: []string{"--shutdownDuration=1s"}}, rolling(3))
+	if roll := d.Spec.Strategy.RollingUpdate; *d.Spec.Replicas != 4 || roll.MaxSurge.String() != "3" ||
+		roll.MaxUnavailable.String() != "0" {
 		t.Errorf("replicas %d, rolled by %+v", *d.Spec.Replicas, roll)
 	}
 	c := d.Spec.Template.Spec.Containers[0]
-	if c.Resources.Limits.Cpu().String() != "2" || c.Resources.Limits.Memory().String() != "1Gi" || !strings.Contains(strings.Join(c.Args, " "), "--keepaliveMaxServerConnectionAge 1m0s") || !slices.Contains(c.Args, "--shutdownDuration=1s") {
+	if c.Resources.Limits.Cpu().String() != "2" || c.Resources.Limits.Memory().String() != "1Gi" ||
+		!strings.Contains(strings.Join(c.Args, " "), "--keepaliveMaxServerConnectionAge 1m0s") ||
+		!slices.Contains(c.Args, "--shutdownDuration=1s") {
 		t.Errorf("limits %v, args %q", c.Resources.Limits, c.Args)
 	}
 	for _, want := range []string{"PILOT_MAX_REQUESTS_PER_SECOND 2.5", debugAuthEnv + " false", "GOMAXPROCS limits.cpu"} {
@@ -327,7 +344,8 @@ func TestChartMatchesSpec(t *testing.T) {
 		t.Errorf("a limit of 600m is %s", got)
 	}
 	own := deploymentOf(t, component.IstiodSpec{Replicas: 1}, nil).Spec.Template.Spec.Containers[0]
-	if own.Resources.Limits.Cpu().String() != "1" || !own.Resources.Limits.Memory().IsZero() || slices.ContainsFunc(own.Env, func(e corev1.EnvVar) bool { return e.Name == requestLimit }) {
+	if own.Resources.Limits.Cpu().String() != "1" || !own.Resources.Limits.Memory().IsZero() ||
+		slices.ContainsFunc(own.Env, func(e corev1.EnvVar) bool { return e.Name == requestLimit }) {
 		t.Errorf("istiod's own: limits %v, env %v", own.Resources.Limits, own.Env)
 	}
 }

@@ -73,7 +73,8 @@ func fullConfig() Config {
 		Image: "localhost/reckon/istiod:x", Replicas: 3, ConnectionAge: time.Minute, Args: []string{"--shutdownDuration=1s"},
 		Env:       map[string]string{"PILOT_MAX_REQUESTS_PER_SECOND": "1000", "INJECT_ENABLED": "true"},
 		Resources: corev1.ResourceRequirements{Limits: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("600m")}},
-		Values:    map[string]any{"global": map[string]any{"logging": map[string]any{"level": "default:warn"}}, "rollingMaxSurge": 2, "rollingMaxUnavailable": 0},
+		Values: map[string]any{"global": map[string]any{"logging": map[string]any{"level": "default:warn"}},
+			"rollingMaxSurge": 2, "rollingMaxUnavailable": 0},
 	}
 }
 
@@ -126,11 +127,13 @@ func TestChartValuesTakeEffect(t *testing.T) {
 						t.Fatal(err)
 					}
 				}
-				if mesh, ok, _ := unstructured.NestedString(o.Object, "data", "mesh"); ok && !strings.Contains(mesh, `ingressControllerMode: "OFF"`) {
+				if mesh, ok, _ := unstructured.NestedString(o.Object, "data", "mesh"); ok &&
+					!strings.Contains(mesh, `ingressControllerMode: "OFF"`) {
 					t.Errorf("mesh configuration %s", mesh)
 				}
 			}
-			for _, none := range []string{"MutatingWebhookConfiguration", "ValidatingWebhookConfiguration", "HorizontalPodAutoscaler", "Telemetry", "EnvoyFilter"} {
+			for _, none := range []string{"MutatingWebhookConfiguration", "ValidatingWebhookConfiguration",
+				"HorizontalPodAutoscaler", "Telemetry", "EnvoyFilter"} {
 				if kinds[none] > 0 {
 					t.Errorf("%d of %s", kinds[none], none)
 				}
@@ -165,7 +168,8 @@ func checkIstiod(t *testing.T, d *appsv1.Deployment) {
 	if env["PILOT_MAX_REQUESTS_PER_SECOND"] != "1000" || env["INJECT_ENABLED"] != "true" || env["PILOT_ENABLE_GATEWAY_API"] != "false" {
 		t.Errorf("env %v", env)
 	}
-	if got := c.Resources.Limits.Cpu().String() + " " + c.Resources.Requests.Cpu().String() + " " + c.Resources.Requests.Memory().String(); got != "600m 10m 64Mi" {
+	if got := c.Resources.Limits.Cpu().String() + " " + c.Resources.Requests.Cpu().String() + " " +
+		c.Resources.Requests.Memory().String(); got != "600m 10m 64Mi" {
 		t.Errorf("resources %s", got)
 	}
 }

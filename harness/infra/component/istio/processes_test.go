@@ -44,7 +44,8 @@ func TestMain(m *testing.M) {
 func fakeDiscovery(args []string) int {
 	f := flag.NewFlagSet("discovery", flag.ContinueOnError)
 	at, metrics := f.String("httpAddr", "", ""), f.String("monitoringAddr", "", "")
-	for _, ignored := range []string{"kubeconfig", "meshConfig", "namespace", "grpcAddr", "secureGRPCAddr", "httpsAddr", "ctrlz_port", "keepaliveMaxServerConnectionAge"} {
+	for _, ignored := range []string{"kubeconfig", "meshConfig", "namespace", "grpcAddr", "secureGRPCAddr",
+		"httpsAddr", "ctrlz_port", "keepaliveMaxServerConnectionAge"} {
 		f.String(ignored, "", "")
 	}
 	play := f.String("play", "", "")
@@ -126,7 +127,8 @@ func (r *processFixture) end() {
 	state := map[string]recording.ReplicaEvent{}
 	for _, e := range r.events {
 		before := state[e.Name]
-		if e.Event == recording.ReplicaStarted && before != "" || e.Event != recording.ReplicaStarted && before == "" || before == recording.ReplicaGone || before == e.Event {
+		if e.Event == recording.ReplicaStarted && before != "" || e.Event != recording.ReplicaStarted && before == "" ||
+			before == recording.ReplicaGone || before == e.Event {
 			r.t.Errorf("%s is %s after it was %q: %+v", e.Name, e.Event, before, r.events)
 		}
 		state[e.Name] = e.Event
@@ -272,7 +274,8 @@ func TestEvictedReplicasStayAway(t *testing.T) {
 	r.evict(component.Eviction{Method: "SIGKILL", ReplacedAfter: -1}, "istiod-0")
 	r.awaitEvents("istiod-0", "started", "ready", "unready SIGKILL", "gone SIGKILL")
 	r.awaitReplicas("istiod-1")
-	if err := r.AwaitReady(t.Context(), 2, 300*time.Millisecond); !errors.Is(err, component.ErrNotReached) || !strings.Contains(err.Error(), "2 replicas of istiod") {
+	if err := r.AwaitReady(t.Context(), 2, 300*time.Millisecond); !errors.Is(err, component.ErrNotReached) ||
+		!strings.Contains(err.Error(), "2 replicas of istiod") {
 		t.Errorf("error %v", err)
 	}
 }
@@ -308,7 +311,8 @@ func TestScaleDownDropsPendingReplacementFirst(t *testing.T) {
 // During a restart, the Ready count must not drop below the desired number, and the total must not
 // exceed it by more than maxSurge.
 func TestRestartRespectsMaxSurge(t *testing.T) {
-	for name, c := range map[string]struct{ replicas, surge int }{"one at a time": {3, 1}, "all at once": {3, 3}, "more than there are": {2, 5}} {
+	for name, c := range map[string]struct{ replicas, surge int }{"one at a time": {3, 1}, "all at once": {3, 3},
+		"more than there are": {2, 5}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := newProcessFixture(t)
@@ -355,7 +359,8 @@ func TestReplicaExitFailsRun(t *testing.T) {
 		}
 	}
 	err := <-r.failed
-	if !strings.Contains(err.Error(), "istiod-1") || !strings.Contains(err.Error(), "ended by itself: signal: killed") || !strings.Contains(err.Error(), "this is istiod-1") {
+	if !strings.Contains(err.Error(), "istiod-1") || !strings.Contains(err.Error(), "ended by itself: signal: killed") ||
+		!strings.Contains(err.Error(), "this is istiod-1") {
 		t.Errorf("error %v", err)
 	}
 	r.awaitEvents("istiod-1", "started", "ready", "unready", "gone")
@@ -368,7 +373,8 @@ func TestDeployFailsIfReplicaExits(t *testing.T) {
 	t.Parallel()
 	r := newProcessFixture(t)
 	err := r.Deploy(t.Context(), component.IstiodSpec{Replicas: 1, Args: []string{"--play=die"}})
-	if err == nil || !strings.Contains(err.Error(), "exit status 3") || !strings.Contains(err.Error(), "panic: no idea") || !errors.Is(<-r.failed, err) {
+	if err == nil || !strings.Contains(err.Error(), "exit status 3") || !strings.Contains(err.Error(), "panic: no idea") ||
+		!errors.Is(<-r.failed, err) {
 		t.Errorf("error %v", err)
 	}
 }
@@ -418,17 +424,26 @@ func TestInvalidProcessOperations(t *testing.T) {
 		do   func() error
 		want string
 	}{
-		"a second deployment":      {func() error { return r.Deploy(ctx, component.IstiodSpec{Replicas: 1}) }, "there already"},
-		"no replicas":              {func() error { return r.Restart(ctx, component.IstiodSpec{}, 1) }, "0 replicas"},
-		"a restart without surge":  {func() error { return r.Restart(ctx, component.IstiodSpec{Replicas: 1}, 0) }, "surge of 0"},
-		"a negative scale":         {func() error { return r.Scale(ctx, -1) }, "-1 replicas"},
-		"a limit that is none":     {func() error { return r.Restart(ctx, component.IstiodSpec{Replicas: 1, RequestLimit: -1}, 1) }, "request limit"},
-		"less memory than none":    {func() error { return r.Restart(ctx, component.IstiodSpec{Replicas: 1, MemoryLimit: -1}, 1) }, "memory limit -1"},
-		"the heap of none":         {func() error { return r.CollectGarbage(ctx, "istiod-7", "now") }, "istiod-0, istiod-1"},
-		"less CPU than none":       {func() error { return r.Restart(ctx, component.IstiodSpec{Replicas: 1, CPULimit: -1}, 1) }, "CPU limit of -1"},
-		"a way for pods":           {func() error { _, err := r.Evict(ctx, nil, component.Eviction{Method: "eviction"}); return err }, "SIGSTOP"},
-		"one that is not there":    {func() error { _, err := r.Evict(ctx, []string{"istiod-7"}, now); return err }, "istiod-0, istiod-1"},
-		"the same one named twice": {func() error { _, err := r.Evict(ctx, []string{"istiod-0", "istiod-0"}, now); return err }, `"istiod-0"`},
+		"a second deployment":     {func() error { return r.Deploy(ctx, component.IstiodSpec{Replicas: 1}) }, "there already"},
+		"no replicas":             {func() error { return r.Restart(ctx, component.IstiodSpec{}, 1) }, "0 replicas"},
+		"a restart without surge": {func() error { return r.Restart(ctx, component.IstiodSpec{Replicas: 1}, 0) }, "surge of 0"},
+		"a negative scale":        {func() error { return r.Scale(ctx, -1) }, "-1 replicas"},
+		"a limit that is none": {func() error {
+			return r.Restart(ctx, component.IstiodSpec{Replicas: 1, RequestLimit: -1}, 1)
+		}, "request limit"},
+		"less memory than none": {func() error {
+			return r.Restart(ctx, component.IstiodSpec{Replicas: 1, MemoryLimit: -1}, 1)
+		}, "memory limit -1"},
+		"the heap of none": {func() error { return r.CollectGarbage(ctx, "istiod-7", "now") }, "istiod-0, istiod-1"},
+		"less CPU than none": {func() error {
+			return r.Restart(ctx, component.IstiodSpec{Replicas: 1, CPULimit: -1}, 1)
+		}, "CPU limit of -1"},
+		"a way for pods":        {func() error { _, err := r.Evict(ctx, nil, component.Eviction{Method: "eviction"}); return err }, "SIGSTOP"},
+		"one that is not there": {func() error { _, err := r.Evict(ctx, []string{"istiod-7"}, now); return err }, "istiod-0, istiod-1"},
+		"the same one named twice": {func() error {
+			_, err := r.Evict(ctx, []string{"istiod-0", "istiod-0"}, now)
+			return err
+		}, `"istiod-0"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if err := c.do(); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -520,9 +535,11 @@ func TestCommandMatchesSpec(t *testing.T) {
 	p := NewProcessSet(ProcessConfig{Dir: "/logs", Kubeconfig: "/kube"})
 	defer p.Close(context.Background())
 	at := ports{http: 1, xds: 2, metrics: 3}
-	p.spec = component.IstiodSpec{ConnectionAge: time.Minute, RequestLimit: 2.5, CPUs: 2, MemoryLimit: 1000, Args: []string{"--shutdownDuration=1s"}}
+	p.spec = component.IstiodSpec{ConnectionAge: time.Minute, RequestLimit: 2.5, CPUs: 2, MemoryLimit: 1000,
+		Args: []string{"--shutdownDuration=1s"}}
 	got := p.command("istiod-4", at)
-	for _, want := range []string{"--httpAddr=127.0.0.1:1", "--grpcAddr=127.0.0.1:2", "--monitoringAddr=127.0.0.1:3", "--keepaliveMaxServerConnectionAge=1m0s", "--shutdownDuration=1s", "--meshConfig=/logs/istiod-mesh.yaml"} {
+	for _, want := range []string{"--httpAddr=127.0.0.1:1", "--grpcAddr=127.0.0.1:2", "--monitoringAddr=127.0.0.1:3",
+		"--keepaliveMaxServerConnectionAge=1m0s", "--shutdownDuration=1s", "--meshConfig=/logs/istiod-mesh.yaml"} {
 		if !slices.Contains(got.Args, want) {
 			t.Errorf("no argument %s among %q", want, got.Args)
 		}
@@ -541,7 +558,8 @@ func TestCommandMatchesSpec(t *testing.T) {
 		t.Errorf("left to Go's runtime: %q", got.Env)
 	}
 	p.spec = component.IstiodSpec{}
-	if got := p.command("istiod-4", at); !slices.Contains(got.Env, "GOMAXPROCS=1") || strings.Contains(fmt.Sprint(got), "keepalive") || strings.Contains(fmt.Sprint(got), requestLimit) || strings.Contains(fmt.Sprint(got), "GOMEMLIMIT") {
+	if got := p.command("istiod-4", at); !slices.Contains(got.Env, "GOMAXPROCS=1") || strings.Contains(fmt.Sprint(got), "keepalive") ||
+		strings.Contains(fmt.Sprint(got), requestLimit) || strings.Contains(fmt.Sprint(got), "GOMEMLIMIT") {
 		t.Errorf("istiod's own: %v", got)
 	}
 }

@@ -196,7 +196,8 @@ func (p *ProcessSet) probe(ctx context.Context, r *replica, url string) {
 		case <-tick.C():
 		case <-overdue:
 			p.mu.Lock()
-			p.fail(fmt.Errorf("%s was not Ready within %s; its log ends:\n%s", r.name, readyTimeout, strings.Join(r.process.Tail(failureLines), "\n")))
+			p.fail(fmt.Errorf("%s was not Ready within %s; its log ends:\n%s", r.name, readyTimeout,
+				strings.Join(r.process.Tail(failureLines), "\n")))
 			p.mu.Unlock()
 			return
 		case <-ctx.Done():

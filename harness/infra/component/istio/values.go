@@ -55,7 +55,8 @@ func (c Config) values() map[string]any {
 // a whole cluster cannot reserve the chart's 500m CPU and 2 GiB.
 func resources(r corev1.ResourceRequirements) map[string]any {
 	if len(r.Requests) == 0 {
-		r.Requests = corev1.ResourceList{corev1.ResourceCPU: *resource.NewMilliQuantity(10, resource.DecimalSI), corev1.ResourceMemory: resource.MustParse("64Mi")}
+		r.Requests = corev1.ResourceList{corev1.ResourceCPU: *resource.NewMilliQuantity(10, resource.DecimalSI),
+			corev1.ResourceMemory: resource.MustParse("64Mi")}
 	}
 	out := map[string]any{"requests": quantities(r.Requests)}
 	if len(r.Limits) > 0 {

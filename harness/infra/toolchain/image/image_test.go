@@ -84,7 +84,8 @@ func TestALayerIsSortedDatedAtTheEpochAndHasAllDirectories(t *testing.T) {
 			t.Errorf("%s has the time %s", h.Name, h.ModTime)
 		}
 	})
-	for name, kind := range map[string]byte{"etc/": tar.TypeDir, "usr/bin/": tar.TypeDir, "usr/bin/program": tar.TypeReg, "etc/a.conf": tar.TypeSymlink, "var/empty/": tar.TypeDir} {
+	for name, kind := range map[string]byte{"etc/": tar.TypeDir, "usr/bin/": tar.TypeDir, "usr/bin/program": tar.TypeReg,
+		"etc/a.conf": tar.TypeSymlink, "var/empty/": tar.TypeDir} {
 		if names[name] != kind {
 			t.Errorf("%s is %q, want %q", name, names[name], kind)
 		}
@@ -123,7 +124,8 @@ func TestAddRootFS(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	err := errors.Join(os.Link(filepath.Join(root, "usr/bin/tool"), filepath.Join(root, "usr/bin/zool")), os.Symlink("usr/bin", filepath.Join(root, "bin")))
+	err := errors.Join(os.Link(filepath.Join(root, "usr/bin/tool"), filepath.Join(root, "usr/bin/zool")),
+		os.Symlink("usr/bin", filepath.Join(root, "bin")))
 	if err != nil {
 		t.Fatal(err)
 	}

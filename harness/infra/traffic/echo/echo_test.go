@@ -31,7 +31,8 @@ func TestEnvironments(t *testing.T) {
 	}{
 		{"the least", "", Config{Pod: "app-1", Version: "v1", OnTerm: Drain}},
 		{"all", "TEMPLATE_HASH=abc READY_DELAY=2s FAIL_SHARE=0.25 CONCURRENCY=4 WORK=20ms ON_TERM=linger LINGER=3s",
-			Config{Pod: "app-1", Version: "v1", Hash: "abc", ReadyAfter: 2 * time.Second, FailShare: 0.25, Concurrency: 4, Work: 20 * time.Millisecond, OnTerm: Linger, Linger: 3 * time.Second}},
+			Config{Pod: "app-1", Version: "v1", Hash: "abc", ReadyAfter: 2 * time.Second, FailShare: 0.25,
+				Concurrency: 4, Work: 20 * time.Millisecond, OnTerm: Linger, Linger: 3 * time.Second}},
 		{"ready one after the other", "READY_DELAY=1s READY_EVERY=500ms READY_SLOTS=10 POD_IP=10.1.1.7", // 263 % 10 = 3
 			Config{Pod: "app-1", Version: "v1", OnTerm: Drain, ReadyAfter: 3 * time.Second}},
 	} {
@@ -174,7 +175,8 @@ func TestFailuresNameTheirCauseAndVersion(t *testing.T) {
 	r := start(t, Config{OnTerm: Drain, FailShare: 1})
 	code, trailer := r.call()
 	status, header := r.get("/")
-	if code != codes.Internal || status != http.StatusInternalServerError || header.Get(CauseKey) != "injected" || header.Get(VersionKey) != "v1" {
+	if code != codes.Internal || status != http.StatusInternalServerError || header.Get(CauseKey) != "injected" ||
+		header.Get(VersionKey) != "v1" {
 		t.Errorf("gRPC %v, HTTP %d %v", code, status, header)
 	}
 	if trailer.Get(CauseKey)[0] != "injected" || trailer.Get(VersionKey)[0] != "v1" {

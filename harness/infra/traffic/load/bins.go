@@ -57,7 +57,8 @@ func newBins(width time.Duration, start time.Time, emit func(traffic.Line)) *bin
 }
 
 func (b *bins) newBin(from time.Duration) *bin {
-	return &bin{from: from, to: from + b.width, responses: map[recording.PodResponses]int64{}, failures: map[failureKey]*recording.Failure{}}
+	return &bin{from: from, to: from + b.width, responses: map[recording.PodResponses]int64{},
+		failures: map[failureKey]*recording.Failure{}}
 }
 
 // due counts a request scheduled at an offset from the start and returns its bin. Offsets must not
@@ -149,7 +150,8 @@ func (b *bins) totals() traffic.Summary {
 
 func (b *bins) line(x *bin) traffic.Bin {
 	out := traffic.Bin{
-		Seq: b.total.Bins, FromNS: b.start.Add(x.from).UnixNano(), ToNS: b.start.Add(x.to).UnixNano(), Due: x.due, LateNS: x.late.Nanoseconds(),
+		Seq: b.total.Bins, FromNS: b.start.Add(x.from).UnixNano(), ToNS: b.start.Add(x.to).UnixNano(), Due: x.due,
+		LateNS:  x.late.Nanoseconds(),
 		Latency: b.buckets(x.latency),
 	}
 	for a, n := range x.responses {

@@ -58,12 +58,14 @@ func TestFailuresAreGroupedWithFirstText(t *testing.T) {
 	t.Parallel()
 	r := newBinRig()
 	for _, f := range []recording.Failure{
-		{Cause: recording.Refused, Text: "first"}, {Cause: recording.Refused, Text: "second"}, {Cause: recording.Refused, Target: "canary", Text: "third"},
+		{Cause: recording.Refused, Text: "first"}, {Cause: recording.Refused, Text: "second"},
+		{Cause: recording.Refused, Target: "canary", Text: "third"},
 	} {
 		r.end(r.due(0, 0), outcome{failure: f}, 0)
 	}
 	r.stop(100 * ms)
-	want := []recording.Failure{{Cause: recording.Refused, Text: "first", N: 2}, {Cause: recording.Refused, Target: "canary", Text: "third", N: 1}}
+	want := []recording.Failure{{Cause: recording.Refused, Text: "first", N: 2},
+		{Cause: recording.Refused, Target: "canary", Text: "third", N: 1}}
 	if diff := cmp.Diff(want, r.lines[0].Failures); diff != "" {
 		t.Error(diff)
 	}

@@ -74,7 +74,8 @@ func causeOf(text string) recording.Cause {
 	case has("connection refused", "no route to host", "network is unreachable", "i/o timeout"):
 		return recording.Refused
 	case has("EOF", "connection reset by peer", "broken pipe", "goaway", "transport is closing", "closing transport",
-		"connection is draining", "error reading from server", "error reading server preface", "RST_STREAM", "server closed idle connection", "use of closed network connection"):
+		"connection is draining", "error reading from server", "error reading server preface", "RST_STREAM",
+		"server closed idle connection", "use of closed network connection"):
 		return recording.Reset
 	}
 	return recording.OtherCause

@@ -19,7 +19,8 @@ func TestParseFlags(t *testing.T) {
 	if err != nil || got != want {
 		t.Errorf("%+v, %v", got, err)
 	}
-	if got, err := Parse([]string{"-transport=http", "-target=http://app.demo.svc/", "-client=web"}, func(string) string { return "" }, io.Discard); err != nil || got.Client != "web" {
+	if got, err := Parse([]string{"-transport=http", "-target=http://app.demo.svc/", "-client=web"},
+		func(string) string { return "" }, io.Discard); err != nil || got.Client != "web" {
 		t.Errorf("%+v, %v", got, err)
 	}
 	for args, want := range map[string]string{

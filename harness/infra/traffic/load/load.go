@@ -75,7 +75,8 @@ func run(ctx context.Context, cfg Config, record *traffic.Sink) error {
 	}
 
 	start := time.Now()
-	record.Put(traffic.Line{Hello: &traffic.Hello{Client: cfg.Client, PID: os.Getpid(), StartNS: start.UnixNano(), Settings: cfg.settings()}})
+	record.Put(traffic.Line{Hello: &traffic.Hello{Client: cfg.Client, PID: os.Getpid(), StartNS: start.UnixNano(),
+		Settings: cfg.settings()}})
 	counts := newBins(cfg.Bin, start, record.Put)
 	s := &schedule{cfg: cfg, start: start, bins: counts, send: t.send}
 	s.run(ctx)

@@ -123,7 +123,8 @@ func TestMaxAgeReconnectIsALosslessGap(t *testing.T) {
 			gaps++
 			// A busy machine may reconnect slowly, and the last gap may still be open.
 			soon := g.ToNS-g.FromNS < time.Second.Nanoseconds() && strings.Contains(g.Reason, "back after")
-			if g.Resource != recording.DeliveredResource || g.Lossless != soon || g.ToNS <= g.FromNS || !strings.Contains(g.Reason, "max_age") {
+			if g.Resource != recording.DeliveredResource || g.Lossless != soon || g.ToNS <= g.FromNS ||
+				!strings.Contains(g.Reason, "max_age") {
 				t.Errorf("gap %+v", g)
 			}
 		}

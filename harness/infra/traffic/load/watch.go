@@ -61,7 +61,8 @@ func (w *routeWatcher) run(ctx context.Context) {
 			pause = minBackoff
 			if ctx.Err() == nil {
 				text := truncate(err.Error())
-				w.emit(traffic.Line{Stream: &traffic.StreamEvent{AtNS: time.Now().UnixNano(), Reason: text, MaxAgeReached: strings.Contains(text, "max_age")}})
+				w.emit(traffic.Line{Stream: &traffic.StreamEvent{AtNS: time.Now().UnixNano(), Reason: text,
+					MaxAgeReached: strings.Contains(text, "max_age")}})
 			}
 		}
 		// Jitter keeps clients from reconnecting all at once.

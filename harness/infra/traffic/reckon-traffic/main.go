@@ -45,7 +45,8 @@ func main() {
 func run(args []string, getenv func(string) string, stdin io.Reader, stdout, stderr io.Writer) int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
-	verbs := map[string]func(context.Context, []string, func(string) string, io.Writer, io.Writer) error{"serve": serve, "load": send, "fleet": connect(stdin)}
+	verbs := map[string]func(context.Context, []string, func(string) string, io.Writer, io.Writer) error{"serve": serve,
+		"load": send, "fleet": connect(stdin)}
 	if len(args) == 0 || verbs[args[0]] == nil {
 		fmt.Fprint(stderr, usage)
 		return 2

@@ -196,11 +196,12 @@ const logDelay = 20 * time.Second
 func tap(t testing.TB, client string, from io.Reader) *record {
 	t.Helper()
 	r := &record{}
-	r.tap = traffic.NewOutputReader(traffic.OutputReaderConfig{Client: client, Base: time.Now(), Now: time.Now, MaxDelay: logDelay}, func(f recording.Record) {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		r.facts = append(r.facts, f)
-	})
+	r.tap = traffic.NewOutputReader(traffic.OutputReaderConfig{Client: client, Base: time.Now(), Now: time.Now, MaxDelay: logDelay},
+		func(f recording.Record) {
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			r.facts = append(r.facts, f)
+		})
 	r.done.Go(func() {
 		if err := r.tap.Read(from); err != nil {
 			t.Error(err)
@@ -351,12 +352,14 @@ func TestWrongCommandLinesExitWithTwo(t *testing.T) {
 		{"load", `reckon-traffic load: -target is "", want HOST:PORT`},
 	} {
 		var stderr bytes.Buffer
-		if code := run(strings.Fields(tt.args), func(string) string { return "" }, strings.NewReader(""), io.Discard, &stderr); code != 2 || !strings.Contains(stderr.String(), tt.want) {
+		if code := run(strings.Fields(tt.args), func(string) string { return "" }, strings.NewReader(""), io.Discard, &stderr); code != 2 ||
+			!strings.Contains(stderr.String(), tt.want) {
 			t.Errorf("%q: exit code %d, %s; want %s", tt.args, code, &stderr, tt.want)
 		}
 	}
 	var stderr bytes.Buffer
-	if code := run([]string{"load", "-h"}, os.Getenv, strings.NewReader(""), io.Discard, &stderr); code != 0 || !strings.Contains(stderr.String(), "requests per second") {
+	if code := run([]string{"load", "-h"}, os.Getenv, strings.NewReader(""), io.Discard, &stderr); code != 0 ||
+		!strings.Contains(stderr.String(), "requests per second") {
 		t.Errorf("help: exit code %d, %s", code, &stderr)
 	}
 }

@@ -90,7 +90,8 @@ func Parse(args []string, usage io.Writer) (Config, error) {
 	f.IntVar(&c.Proxies, "proxies", 0, "how many proxies begin")
 	f.IntVar(&c.First, "first", 0, "number of the first proxy: fleets of one recording must not share any")
 	f.StringVar(&c.Istiod, "istiod", "", "HOST:PORT of plaintext xDS (default: of a replica that is ready, as told on standard input)")
-	f.BoolVar(&c.Identify, "identify", false, "ask each replica for its name, which istiod tells only with ENABLE_DEBUG_ENDPOINT_AUTH=false")
+	f.BoolVar(&c.Identify, "identify", false,
+		"ask each replica for its name, which istiod tells only with ENABLE_DEBUG_ENDPOINT_AUTH=false")
 	f.StringVar(&c.ProxyVersion, "cohort", "fleet", "version that the proxies say they have: the label of pilot_xds")
 	f.StringVar(&c.Namespace, "namespace", "mesh", "namespace that the proxies say they are in")
 	f.DurationVar(&c.Ramp, "over", 0, "how long it takes until all have begun, evenly")

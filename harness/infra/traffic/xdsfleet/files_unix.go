@@ -23,7 +23,8 @@ func checkFileLimit(proxies int) error {
 
 func checkFilesFit(proxies int, limit uint64) error {
 	if need := uint64(proxies + spareFiles); limit < need {
-		return fmt.Errorf("%d proxies need %d open files, and %d are allowed: raise the limit with `ulimit -n %d`", proxies, need, limit, need)
+		return fmt.Errorf("%d proxies need %d open files, and %d are allowed: raise the limit with `ulimit -n %d`",
+			proxies, need, limit, need)
 	}
 	return nil
 }

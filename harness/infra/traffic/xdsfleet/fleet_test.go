@@ -159,7 +159,8 @@ func TestNoReadyReplicaIsARejection(t *testing.T) {
 	r.await(1, recording.Connected)
 	r.sendCommand(`{"ready":[]}`)
 	all[0].Stop()
-	if got := r.await(1, recording.Rejected)[0]; got.Code != "Unavailable" || got.Text != "no replica is ready" || got.Replica != "" || got.TookNS != 0 {
+	if got := r.await(1, recording.Rejected)[0]; got.Code != "Unavailable" || got.Text != "no replica is ready" ||
+		got.Replica != "" || got.TookNS != 0 {
 		t.Errorf("%+v", got)
 	}
 	r.end()
@@ -264,7 +265,8 @@ func TestProxySubscribesInEnvoyOrder(t *testing.T) {
 		t.Error(diff)
 	}
 	node := all[0].Requests()[0].Node
-	if node.Id != "sidecar~10.128.0.1~proxy-00000.mesh~mesh.svc.cluster.local" || node.Metadata.Fields["INSTANCE_IPS"].GetStringValue() != "10.128.0.1" {
+	if node.Id != "sidecar~10.128.0.1~proxy-00000.mesh~mesh.svc.cluster.local" ||
+		node.Metadata.Fields["INSTANCE_IPS"].GetStringValue() != "10.128.0.1" {
 		t.Errorf("node %v", node)
 	}
 	r.end()

@@ -65,7 +65,8 @@ func TestReferencesAreParsed(t *testing.T) {
 		{"a listener with chains", listenerType, &listener.Listener{
 			FilterChains: []*listener.FilterChain{withRoutes(t, "a"), withRoutes(t, "b")}, DefaultFilterChain: withRoutes(t, "d"),
 		}, []string{"a", "b", "d"}},
-		{"a listener of TCP", listenerType, &listener.Listener{FilterChains: []*listener.FilterChain{{Filters: []*listener.Filter{{Name: "tcp"}}}}}, nil},
+		{"a listener of TCP", listenerType,
+			&listener.Listener{FilterChains: []*listener.FilterChain{{Filters: []*listener.Filter{{Name: "tcp"}}}}}, nil},
 		{"endpoints", "other", named, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -86,13 +87,15 @@ func TestResponseIsParsed(t *testing.T) {
 	raw := encoded(t, &discovery.DeltaDiscoveryResponse{
 		SystemVersionInfo: "7", TypeUrl: "T", Nonce: "n1", RemovedResources: []string{"x", "y"},
 		ControlPlane: &core.ControlPlane{Identifier: `{"Component":"istiod","ID":"istiod-abc","Info":{"version":"1.31"}}`},
-		Resources:    []*discovery.Resource{{Name: "a", Version: "v1", Resource: packed(t, &core.Node{})}, {Name: "b", Aliases: []string{"c"}}},
+		Resources: []*discovery.Resource{{Name: "a", Version: "v1", Resource: packed(t, &core.Node{})},
+			{Name: "b", Aliases: []string{"c"}}},
 	})
 	var a response
 	if err := a.parse(raw); err != nil {
 		t.Fatal(err)
 	}
-	if a.typ != "T" || a.nonce != "n1" || a.replica != "istiod-abc" || !slices.Equal(a.removed, []string{"x", "y"}) || len(a.resources) != 2 ||
+	if a.typ != "T" || a.nonce != "n1" || a.replica != "istiod-abc" || !slices.Equal(a.removed, []string{"x", "y"}) ||
+		len(a.resources) != 2 ||
 		a.resources[0].name.Value() != "a" || a.resources[0].version.Value() != "v1" || a.resources[1].name.Value() != "b" {
 		t.Errorf("%+v", a)
 	}
@@ -104,7 +107,8 @@ func TestResponseIsParsed(t *testing.T) {
 // FuzzResponse checks that parse never panics and agrees with proto.Unmarshal.
 func FuzzResponse(f *testing.F) {
 	f.Add(encoded(f, &discovery.DeltaDiscoveryResponse{TypeUrl: clusterType, Nonce: "n", Resources: []*discovery.Resource{
-		{Name: "c", Resource: packed(f, &cluster.Cluster{Name: "c", ClusterDiscoveryType: &cluster.Cluster_Type{Type: cluster.Cluster_EDS}})},
+		{Name: "c", Resource: packed(f,
+			&cluster.Cluster{Name: "c", ClusterDiscoveryType: &cluster.Cluster_Type{Type: cluster.Cluster_EDS}})},
 	}}))
 	f.Add(encoded(f, &discovery.DeltaDiscoveryResponse{TypeUrl: listenerType, Resources: []*discovery.Resource{
 		{Name: "l", Resource: packed(f, &listener.Listener{FilterChains: []*listener.FilterChain{withRoutes(f, "r")}})},
@@ -115,7 +119,8 @@ func FuzzResponse(f *testing.F) {
 		if a.parse(raw) != nil || proto.Unmarshal(raw, &want) != nil {
 			return
 		}
-		if a.typ != want.TypeUrl || a.nonce != want.Nonce || len(a.resources) != len(want.Resources) || !slices.Equal(a.removed, want.RemovedResources) {
+		if a.typ != want.TypeUrl || a.nonce != want.Nonce || len(a.resources) != len(want.Resources) ||
+			!slices.Equal(a.removed, want.RemovedResources) {
 			t.Errorf("%+v, want %v", a, &want)
 		}
 		for i, r := range want.Resources {
@@ -129,7 +134,8 @@ func FuzzResponse(f *testing.F) {
 func TestGoAwayIsDetectedAcrossReads(t *testing.T) {
 	t.Parallel()
 	frame := func(typ byte, payload int) []byte {
-		return append([]byte{byte(payload >> 16), byte(payload >> 8), byte(payload), typ, 0, 0, 0, 0, 0}, slices.Repeat([]byte{goAwayType}, payload)...)
+		return append([]byte{byte(payload >> 16), byte(payload >> 8), byte(payload), typ, 0, 0, 0, 0, 0},
+			slices.Repeat([]byte{goAwayType}, payload)...)
 	}
 	rapid.Check(t, func(rt *rapid.T) {
 		var all []byte
@@ -223,7 +229,8 @@ func TestBackoffDoublesWithFullJitter(t *testing.T) {
 func TestRemainingLifetimeDistribution(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
-	for _, c := range []Config{{Age: 60 * time.Second, Grace: 11 * time.Second}, {Age: 60 * time.Second, Grace: 11 * time.Second, CloseOnGoAway: true}} {
+	for _, c := range []Config{{Age: 60 * time.Second, Grace: 11 * time.Second},
+		{Age: 60 * time.Second, Grace: 11 * time.Second, CloseOnGoAway: true}} {
 		shortest, most := c.lifetimeRange()
 		a, b := shortest.Seconds(), most.Seconds()
 		if want := 54.0; c.CloseOnGoAway && a != want || !c.CloseOnGoAway && a != want+11 {
@@ -324,7 +331,8 @@ func TestAllInvalidFlagsAreReported(t *testing.T) {
 		{"no address", "-proxies 1 -together -istiod istiod", `-istiod is "istiod", want HOST:PORT`},
 		{"a namespace with parts", "-proxies 1 -together -namespace a.b", `-namespace is "a.b"`},
 		{"an argument", "-proxies 1 -together now", `unexpected argument "now"`},
-		{"times before now", "-proxies 1 -age -1s -over -1s -grace -1s", "-over is -1s; -age is -1s, want more than 0, or -together; -grace is -1s"},
+		{"times before now", "-proxies 1 -age -1s -over -1s -grace -1s",
+			"-over is -1s; -age is -1s, want more than 0, or -together; -grace is -1s"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -343,7 +351,8 @@ func BenchmarkResponse(b *testing.B) {
 	large.TypeUrl = clusterType
 	for i := range 2000 {
 		name := fmt.Sprintf("outbound|80||service-%04d.demo.svc.cluster.local", i)
-		c := &cluster.Cluster{Name: name, AltStatName: strings.Repeat("x", 180), ClusterDiscoveryType: &cluster.Cluster_Type{Type: cluster.Cluster_EDS}}
+		c := &cluster.Cluster{Name: name, AltStatName: strings.Repeat("x", 180),
+			ClusterDiscoveryType: &cluster.Cluster_Type{Type: cluster.Cluster_EDS}}
 		large.Resources = append(large.Resources, &discovery.Resource{Name: name, Version: "1", Resource: packed(b, c)})
 	}
 	raw := encoded(b, &large)

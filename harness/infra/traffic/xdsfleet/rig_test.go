@@ -40,7 +40,8 @@ func startFleet(t testing.TB, cfg Config, control ...string) *rig {
 	}
 	cfg.ProxyVersion, cfg.Namespace = "cohort-1", "mesh"
 	r := &rig{t: t, done: make(chan struct{}), change: make(chan struct{})}
-	r.tap = traffic.NewOutputReader(traffic.OutputReaderConfig{Client: cfg.Client, Base: time.Now(), Now: time.Now, MaxDelay: longTimeout}, r.take)
+	r.tap = traffic.NewOutputReader(traffic.OutputReaderConfig{Client: cfg.Client, Base: time.Now(), Now: time.Now, MaxDelay: longTimeout},
+		r.take)
 	var ctx context.Context
 	ctx, r.stop = context.WithCancel(t.Context())
 	orders, controlWriter := io.Pipe()

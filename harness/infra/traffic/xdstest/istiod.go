@@ -237,7 +237,8 @@ func sorted(names map[string]bool) []string {
 func (s *sidecar) send(typ string, names, removed []string) error {
 	_, version, _ := s.current()
 	s.nonce++
-	out := &discovery.DeltaDiscoveryResponse{TypeUrl: typ, Nonce: fmt.Sprint(version, "/", s.nonce), SystemVersionInfo: fmt.Sprint(version), RemovedResources: removed}
+	out := &discovery.DeltaDiscoveryResponse{TypeUrl: typ, Nonce: fmt.Sprint(version, "/", s.nonce),
+		SystemVersionInfo: fmt.Sprint(version), RemovedResources: removed}
 	if typ == syncType { // like istiod, identify the replica only for this type
 		id, err := json.Marshal(map[string]any{"Component": "istiod", "ID": s.Name, "Info": map[string]string{"version": "1.31"}})
 		if err != nil {
@@ -246,7 +247,8 @@ func (s *sidecar) send(typ string, names, removed []string) error {
 		out.ControlPlane = &core.ControlPlane{Identifier: string(id)}
 	}
 	for _, name := range names {
-		out.Resources = append(out.Resources, &discovery.Resource{Name: name, Version: fmt.Sprint(version), Resource: must(sidecarResource(typ, name))})
+		out.Resources = append(out.Resources,
+			&discovery.Resource{Name: name, Version: fmt.Sprint(version), Resource: must(sidecarResource(typ, name))})
 	}
 	return s.ads.Send(out)
 }
@@ -280,7 +282,8 @@ func sidecarResource(typ, name string) proto.Message {
 	case endpointType:
 		return &endpoint.ClusterLoadAssignment{ClusterName: name}
 	case listenerType:
-		manager := &hcm.HttpConnectionManager{RouteSpecifier: &hcm.HttpConnectionManager_Rds{Rds: &hcm.Rds{ConfigSource: ads(), RouteConfigName: name}}}
+		manager := &hcm.HttpConnectionManager{RouteSpecifier: &hcm.HttpConnectionManager_Rds{Rds: &hcm.Rds{ConfigSource: ads(),
+			RouteConfigName: name}}}
 		filter := &listener.Filter{Name: "http", ConfigType: &listener.Filter_TypedConfig{TypedConfig: must(manager)}}
 		return &listener.Listener{Name: name, FilterChains: []*listener.FilterChain{{Filters: []*listener.Filter{filter}}}}
 	}

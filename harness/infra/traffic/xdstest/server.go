@@ -87,7 +87,8 @@ func (s *Server) Set(state State) {
 func (s *Server) Start(on net.Listener, maxAge time.Duration) {
 	var opts []grpc.ServerOption
 	if maxAge > 0 {
-		opts = append(opts, grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionAge: maxAge, MaxConnectionAgeGrace: 50 * time.Millisecond}))
+		opts = append(opts, grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionAge: maxAge,
+			MaxConnectionAgeGrace: 50 * time.Millisecond}))
 	}
 	s.grpc = grpc.NewServer(opts...)
 	discovery.RegisterAggregatedDiscoveryServiceServer(s.grpc, s)
@@ -208,7 +209,8 @@ func (s *Server) cluster(subset string) string {
 }
 
 func ads() *core.ConfigSource {
-	return &core.ConfigSource{ConfigSourceSpecifier: &core.ConfigSource_Ads{Ads: &core.AggregatedConfigSource{}}, ResourceApiVersion: core.ApiVersion_V3}
+	return &core.ConfigSource{ConfigSourceSpecifier: &core.ConfigSource_Ads{Ads: &core.AggregatedConfigSource{}},
+		ResourceApiVersion: core.ApiVersion_V3}
 }
 
 func (s *Server) listener(name string) *listener.Listener {
@@ -226,7 +228,8 @@ func (s *Server) routes(state State) *route.RouteConfiguration {
 		match := &route.RouteMatch{PathSpecifier: &route.RouteMatch_Prefix{Prefix: "/"}}
 		if r.NeverMatches {
 			exact := &matcher.StringMatcher{MatchPattern: &matcher.StringMatcher_Exact{Exact: "never"}}
-			match.Headers = []*route.HeaderMatcher{{Name: "x-keep-clusters", HeaderMatchSpecifier: &route.HeaderMatcher_StringMatch{StringMatch: exact}}}
+			match.Headers = []*route.HeaderMatcher{{Name: "x-keep-clusters",
+				HeaderMatchSpecifier: &route.HeaderMatcher_StringMatch{StringMatch: exact}}}
 		}
 		weighted := &route.WeightedCluster{}
 		for subset, weight := range r.Weights {

@@ -59,7 +59,8 @@ func TestTheNearestAttemptToAReplicaCounts(t *testing.T) {
 	}
 	s, err := NewSimulator(SimulationPlan{
 		Connections: 1, Replicas: 3, Start: Equilibrium, Readings: Every(1, 1),
-		Attempts: []Attempt{observed(1, 9*time.Second, 3*time.Second), observed(1, 5*time.Second, 2*time.Second), observed(0, 6*time.Second, time.Second)},
+		Attempts: []Attempt{observed(1, 9*time.Second, 3*time.Second), observed(1, 5*time.Second, 2*time.Second),
+			observed(0, 6*time.Second, time.Second)},
 	})
 	if err != nil {
 		t.Fatal(err)

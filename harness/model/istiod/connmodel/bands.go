@@ -75,7 +75,8 @@ func Simulate(ctx context.Context, plan SimulationPlan, runs int, seed uint64) (
 		return nil, fmt.Errorf("%d runs: at least %d are needed for a band", runs, minRuns)
 	}
 	if n := runs * len(plan.Readings) * len(Metrics()); n > maxNumbers {
-		return nil, fmt.Errorf("%d runs of %d readings are %d numbers, at most %d are kept: take fewer runs or readings", runs, len(plan.Readings), n, maxNumbers)
+		return nil, fmt.Errorf("%d runs of %d readings are %d numbers, at most %d are kept: take fewer runs or readings",
+			runs, len(plan.Readings), n, maxNumbers)
 	}
 	s, err := NewSimulator(plan)
 	if err != nil {

@@ -116,7 +116,8 @@ func TestDifferentPoolIsOutsideBands(t *testing.T) {
 		}
 		// After the loss most connections have the same age anyway, so one run barely reveals the
 		// Start mode.
-		if outcome.Inside || outcome.WithinChance != (name == "started together") || !strings.HasPrefix(outcome.String(), string(c.metric)+" outside: ") {
+		if outcome.Inside || outcome.WithinChance != (name == "started together") ||
+			!strings.HasPrefix(outcome.String(), string(c.metric)+" outside: ") {
 			t.Errorf("a fleet %s: %v", name, outcome)
 		}
 	}

@@ -29,7 +29,8 @@ func TestEveryFormulaCanBeCited(t *testing.T) {
 		t.Errorf("cited as %q", got)
 	}
 	rate, _ := FormulaFor(RuleSteadyRate)
-	if got := rate.String(); !strings.HasSuffix(got, "[google.golang.org/grpc/internal/transport/http2_server.go:234 (v1.82.1), google.golang.org/grpc/internal/transport/http2_server.go:1490 (v1.82.1)]") {
+	if got := rate.String(); !strings.HasSuffix(got,
+		"[google.golang.org/grpc/internal/transport/http2_server.go:234 (v1.82.1), google.golang.org/grpc/internal/transport/http2_server.go:1490 (v1.82.1)]") {
 		t.Errorf("cited as %q", got)
 	}
 }

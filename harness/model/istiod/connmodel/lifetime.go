@@ -29,7 +29,8 @@ type Lifetime struct {
 // that the model ignores would matter.
 func (l Lifetime) Validate() error {
 	if l.Age < 0 || l.Grace < 0 || l.Age > 0 && l.Age < time.Second {
-		return fmt.Errorf("connection age %v and grace %v: the age must be 0 (for ever) or at least 1s, the grace 0 or more", l.Age, l.Grace)
+		return fmt.Errorf("connection age %v and grace %v: the age must be 0 (for ever) or at least 1s, the grace 0 or more",
+			l.Age, l.Grace)
 	}
 	return nil
 }

@@ -24,7 +24,8 @@ type MassLoss struct {
 func (m MassLoss) Validate() error {
 	switch {
 	case m.Connections < 0 || m.Replacements < 0 || m.ReadyAfter < 0 || m.Carriers < 0:
-		return fmt.Errorf("%d connections, %d replacements after %v, %g carriers: all must be 0 or more", m.Connections, m.Replacements, m.ReadyAfter, m.Carriers)
+		return fmt.Errorf("%d connections, %d replacements after %v, %g carriers: all must be 0 or more",
+			m.Connections, m.Replacements, m.ReadyAfter, m.Carriers)
 	case m.Lost < 0 || m.Lost > m.Replicas:
 		return fmt.Errorf("%d of %d replicas lost: there are not so many", m.Lost, m.Replicas)
 	case m.Survivors()+m.Replacements == 0:

@@ -301,10 +301,12 @@ func (p SimulationPlan) validateEvents() error {
 				return fmt.Errorf("replica %d leaves at %v: it has left before", e.Replica, e.At)
 			}
 			if e.How.From < 0 || e.How.To < e.How.From {
-				return fmt.Errorf("replica %d leaves and is noticed between %v and %v: must be 0 or more, and in order", e.Replica, e.How.From, e.How.To)
+				return fmt.Errorf("replica %d leaves and is noticed between %v and %v: must be 0 or more, and in order",
+					e.Replica, e.How.From, e.How.To)
 			}
 			if stops := e.How.Stops; stops != (Span{}) && (stops.From < e.How.From || stops.To < stops.From) {
-				return fmt.Errorf("replica %d leaves and stops to answer between %v and %v: must be in order, and not before connections end", e.Replica, stops.From, stops.To)
+				return fmt.Errorf("replica %d leaves and stops to answer between %v and %v: must be in order, and not before connections end",
+					e.Replica, stops.From, stops.To)
 			}
 			gone[e.Replica] = true
 		default:

@@ -16,9 +16,10 @@ func drawPlan(t *rapid.T) SimulationPlan {
 		return time.Duration(rapid.IntRange(0, maximum*10).Draw(t, name)) * time.Second / 10
 	}
 	p := SimulationPlan{
-		Connections:  rapid.IntRange(0, 60).Draw(t, "connections"),
-		Replicas:     rapid.IntRange(1, 6).Draw(t, "replicas"),
-		Lifetime:     Lifetime{rapid.SampledFrom([]time.Duration{0, 2 * time.Second, 20 * time.Second}).Draw(t, "age"), rapid.SampledFrom([]time.Duration{ClosesOnGoAway, WaitsForCut}).Draw(t, "grace")},
+		Connections: rapid.IntRange(0, 60).Draw(t, "connections"),
+		Replicas:    rapid.IntRange(1, 6).Draw(t, "replicas"),
+		Lifetime: Lifetime{rapid.SampledFrom([]time.Duration{0, 2 * time.Second, 20 * time.Second}).Draw(t, "age"),
+			rapid.SampledFrom([]time.Duration{ClosesOnGoAway, WaitsForCut}).Draw(t, "grace")},
 		Start:        rapid.SampledFrom([]Start{Equilibrium, Together}).Draw(t, "start"),
 		RequestLimit: rapid.SampledFrom([]float64{0, 0.5, 3, 20}).Draw(t, "limit"),
 		Gap:          rapid.SampledFrom([]time.Duration{0, EnvoyGap}).Draw(t, "gap"),
@@ -149,7 +150,8 @@ func TestSameSeedGivesSameRun(t *testing.T) {
 		one.Run(seed, &a)
 		two.Run(seed+1, &other)
 		two.Run(seed, &b)
-		if !reflect.DeepEqual(a.Readings, b.Readings) || a.Refusals != b.Refusals || !slices.Equal(a.Outages, b.Outages) || a.Unserved != b.Unserved {
+		if !reflect.DeepEqual(a.Readings, b.Readings) || a.Refusals != b.Refusals || !slices.Equal(a.Outages, b.Outages) ||
+			a.Unserved != b.Unserved {
 			t.Fatalf("two paths of seed %d", seed)
 		}
 	})
@@ -162,11 +164,14 @@ func TestFormulasAreAlwaysDefined(t *testing.T) {
 		when := time.Duration(rapid.IntRange(-10, 5000).Draw(t, "t")) * time.Second
 		f := ProxyPool{n("N", 0), n("k", 0), l}
 		s := ScaleOut{n("from N", 0), n("joining", 0), n("from", 0), n("to", 0), l}
-		m := MassLoss{n("N", 0), n("k0", 0), n("lost", 0), n("back", 0), time.Duration(n("after", 0)) * time.Second, float64(n("carriers", 0)), l}
+		m := MassLoss{n("N", 0), n("k0", 0), n("lost", 0), n("back", 0), time.Duration(n("after", 0)) * time.Second,
+			float64(n("carriers", 0)), l}
 		once, oneByOne := m.Reconnects()
 		for i, v := range []float64{
-			f.ReconnectRate(), f.BaselineCoV(), f.BaselineCoVStdDev(), f.EvenThreshold(), f.MaxOverMean(), f.MinOverMean(), l.Harmonic(), l.Alive(when), l.Unmoved(when),
-			s.CoV(when), s.Unmoved(when), s.OldOverMean(when), s.NewMean(when), m.CoV(when), m.PeakCoV(), m.Plateau(when), m.SurvivingFraction(), m.Unmoved(when), m.WaveRate(), m.DeadRate(), once, oneByOne,
+			f.ReconnectRate(), f.BaselineCoV(), f.BaselineCoVStdDev(), f.EvenThreshold(), f.MaxOverMean(),
+			f.MinOverMean(), l.Harmonic(), l.Alive(when), l.Unmoved(when),
+			s.CoV(when), s.Unmoved(when), s.OldOverMean(when), s.NewMean(when), m.CoV(when), m.PeakCoV(),
+			m.Plateau(when), m.SurvivingFraction(), m.Unmoved(when), m.WaveRate(), m.DeadRate(), once, oneByOne,
 			EffectiveReplicas(f.Replicas, m.PeakCoV()), GaugeIncreases(f.ReconnectRate(), f.Replicas, when),
 		} {
 			if math.IsNaN(v) || math.IsInf(v, 0) || v < 0 && m.Lost <= m.Replicas {
@@ -180,7 +185,8 @@ func TestFormulasAreAlwaysDefined(t *testing.T) {
 
 func TestUnmovedFalls(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		l := Lifetime{time.Duration(rapid.IntRange(1, 1800).Draw(t, "age")) * time.Second, rapid.SampledFrom([]time.Duration{ClosesOnGoAway, WaitsForCut}).Draw(t, "grace")}
+		l := Lifetime{time.Duration(rapid.IntRange(1, 1800).Draw(t, "age")) * time.Second,
+			rapid.SampledFrom([]time.Duration{ClosesOnGoAway, WaitsForCut}).Draw(t, "grace")}
 		before := 1.0
 		for i := range 101 {
 			now := l.Unmoved(time.Duration(i) * l.Longest() / 100)

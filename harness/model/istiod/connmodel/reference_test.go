@@ -23,7 +23,8 @@ func at(s float64) time.Duration { return duration(s) }
 // referencePlans are the cases of testdata/reference.py.
 func referencePlans() map[string]SimulationPlan {
 	plan := func(n, k int, age, limit float64, events ...[]Event) SimulationPlan {
-		return SimulationPlan{Connections: n, Replicas: k, Lifetime: Lifetime{at(age), WaitsForCut}, Start: Equilibrium, RequestLimit: limit, Gap: EnvoyGap, Events: slices.Concat(events...)}
+		return SimulationPlan{Connections: n, Replicas: k, Lifetime: Lifetime{at(age), WaitsForCut},
+			Start: Equilibrium, RequestLimit: limit, Gap: EnvoyGap, Events: slices.Concat(events...)}
 	}
 	together := plan(300, 3, 60, 0, Ready(0, 0, 0))
 	together.Start = Together

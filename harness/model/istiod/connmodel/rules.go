@@ -37,7 +37,8 @@ func (p SimulationPlan) validateRules() error {
 			return fmt.Errorf("%d connections at 0, and the rules name no replica", p.Connections)
 		}
 		if r.Since.To < r.Since.From || r.Since.From < before.To {
-			return fmt.Errorf("rules are in force since between %v and %v: must be in order, and not before those before them", r.Since.From, r.Since.To)
+			return fmt.Errorf("rules are in force since between %v and %v: must be in order, and not before those before them",
+				r.Since.From, r.Since.To)
 		}
 		before = r.Since
 		for _, replica := range r.Replicas {

@@ -23,7 +23,8 @@ func play(t *testing.T, plan SimulationPlan) SimulatedRun {
 }
 
 func TestRulesThatFollowReadinessChangeNothing(t *testing.T) {
-	plan := SimulationPlan{Connections: 300, Replicas: 3, Lifetime: waiting(30 * time.Second), Start: Equilibrium, RequestLimit: 20, Gap: EnvoyGap, Events: Ready(at(5), at(7)), Readings: Every(time.Second, time.Minute)}
+	plan := SimulationPlan{Connections: 300, Replicas: 3, Lifetime: waiting(30 * time.Second), Start: Equilibrium,
+		RequestLimit: 20, Gap: EnvoyGap, Events: Ready(at(5), at(7)), Readings: Every(time.Second, time.Minute)}
 	without := play(t, plan)
 	plan.Rules = []ServiceRules{since(0, 0, 0, 1, 2), since(5, 5, 0, 1, 2, 3), since(7, 7, 0, 1, 2, 3, 4)}
 	if with := play(t, plan); !reflect.DeepEqual(with, without) {
@@ -32,7 +33,8 @@ func TestRulesThatFollowReadinessChangeNothing(t *testing.T) {
 }
 
 func TestARulesDrawLiesInItsSpan(t *testing.T) {
-	plan := SimulationPlan{Connections: 300, Replicas: 1, Start: Equilibrium, Events: append(Ready(0), Arrive(1000, at(10), at(20))...), Rules: []ServiceRules{since(0, 0, 0), since(12, 18, 0, 1)}, Readings: Every(time.Second, at(20))}
+	plan := SimulationPlan{Connections: 300, Replicas: 1, Start: Equilibrium, Events: append(Ready(0), Arrive(1000, at(10), at(20))...),
+		Rules: []ServiceRules{since(0, 0, 0), since(12, 18, 0, 1)}, Readings: Every(time.Second, at(20))}
 	b := simulate(t, plan, 200)
 	spread := b.Curve(CoV)
 	if spread[12].Low != 1 || spread[15].Low == spread[15].High || spread[19].High == 1 {
@@ -44,7 +46,8 @@ func TestARulesDrawLiesInItsSpan(t *testing.T) {
 func TestRulesThatLag(t *testing.T) {
 	const connections = 400
 	plan := func(how Departure, rules ...ServiceRules) SimulationPlan {
-		return SimulationPlan{Connections: connections, Replicas: 2, Start: Equilibrium, Gap: EnvoyGap, Rules: rules, Events: Leave(at(5), how, 1), Readings: Every(at(0.5), time.Minute)}
+		return SimulationPlan{Connections: connections, Replicas: 2, Start: Equilibrium, Gap: EnvoyGap,
+			Rules: rules, Events: Leave(at(5), how, 1), Readings: Every(at(0.5), time.Minute)}
 	}
 	lag := []ServiceRules{since(0, 0, 0, 1), since(15, 15, 0)}
 	for _, c := range []struct {
@@ -77,8 +80,10 @@ func TestRulesThatLag(t *testing.T) {
 // all.
 func TestConnectionsRoutedToLeavingReplicaEndWithIt(t *testing.T) {
 	plan := SimulationPlan{
-		Connections: 100, Replicas: 1, Start: Equilibrium, RequestLimit: 5, Gap: EnvoyGap, Rules: []ServiceRules{since(0, 0, 0), since(10, 10, 1)},
-		Events:   slices.Concat(Leave(at(2), Departure{From: at(4), To: at(4), Stops: Span{at(4), at(4)}}, 0), Ready(at(8)), Arrive(40, at(3), at(3))),
+		Connections: 100, Replicas: 1, Start: Equilibrium, RequestLimit: 5, Gap: EnvoyGap,
+		Rules: []ServiceRules{since(0, 0, 0), since(10, 10, 1)},
+		Events: slices.Concat(Leave(at(2), Departure{From: at(4), To: at(4), Stops: Span{at(4), at(4)}}, 0),
+			Ready(at(8)), Arrive(40, at(3), at(3))),
 		Readings: Every(time.Second, 2*time.Minute),
 	}
 	r := play(t, plan).Readings

@@ -28,7 +28,8 @@ func halfSecond() BackOff { return BackOff{EnvoyGap, 30 * time.Second} }
 func TestMassLossOfTheIncidentsSize(t *testing.T) {
 	lost := func(n int, ready ...time.Duration) SimulationPlan {
 		return SimulationPlan{
-			Connections: 862, Replicas: 24, Lifetime: waiting(15 * time.Minute), Start: Equilibrium, Gap: EnvoyGap, BackOff: halfSecond(), RequestLimit: 20,
+			Connections: 862, Replicas: 24, Lifetime: waiting(15 * time.Minute), Start: Equilibrium, Gap: EnvoyGap,
+			BackOff: halfSecond(), RequestLimit: 20,
 			Events: append(Leave(0, Cut(), FirstReplicas(n)...), Ready(ready...)...), Readings: Every(6*time.Second, 20*time.Minute),
 		}
 	}
@@ -36,8 +37,9 @@ func TestMassLossOfTheIncidentsSize(t *testing.T) {
 		plan        SimulationPlan
 		peak, until float64
 	}{
-		"20 lost, all back at 20 s":              {lost(20, Spaced(20, at(20), at(20))...), 2.24, 13.3},
-		"19 lost, 7 back at 25 s and 12 at 75 s": {lost(19, append(Spaced(7, at(25), at(25)), Spaced(12, at(75), at(75))...)...), 1.91, 13.8},
+		"20 lost, all back at 20 s": {lost(20, Spaced(20, at(20), at(20))...), 2.24, 13.3},
+		"19 lost, 7 back at 25 s and 12 at 75 s": {lost(19, append(Spaced(7, at(25), at(25)), Spaced(12, at(75), at(75))...)...),
+			1.91, 13.8},
 	} {
 		b := simulate(t, c.plan, 100)
 		peak, until := plateau(b)
@@ -51,7 +53,8 @@ func TestMassLossOfTheIncidentsSize(t *testing.T) {
 // A low request limit keeps orphans waiting until replacements are Ready, which reduces the
 // imbalance.
 func TestTheRequestLimitAsAKnob(t *testing.T) {
-	m := MassLoss{Connections: 862, Replicas: 24, Lost: 20, Replacements: 20, ReadyAfter: 20 * time.Second, Lifetime: waiting(15 * time.Minute)}
+	m := MassLoss{Connections: 862, Replicas: 24, Lost: 20, Replacements: 20, ReadyAfter: 20 * time.Second,
+		Lifetime: waiting(15 * time.Minute)}
 	for _, c := range []struct{ limit, cov, spread, at30, at60 float64 }{
 		{0, 223, 3, 861, 862}, {20, 223, 3, 861, 862}, {5, 142, 3, 754, 861}, {2, 77.5, 3, 604, 861}, {1, 57.5, 4, 435, 829},
 	} {
@@ -72,10 +75,13 @@ func TestCompressedDrills(t *testing.T) {
 		plan   SimulationPlan
 		t, cov []float64
 	}{
-		"3 to 6":                    {ScaleOut{300, 0, 3, 6, waiting(time.Minute)}.Plan(), []float64{0, 15, 30, 45, 54, 65, 77}, []float64{101, 79, 59, 38, 26, 15, 12}},
-		"3 to 6, closing on GOAWAY": {ScaleOut{300, 0, 3, 6, Lifetime{time.Minute, ClosesOnGoAway}}.Plan(), []float64{15, 30, 45, 54}, []float64{75, 51, 28, 16}},
-		"3 to 6, started together":  {together, []float64{0, 65, 70, 77}, []float64{101, 101, 62, 12}},
-		"6 of 8 lost":               {MassLoss{400, 8, 6, 6, 15 * time.Second, 0, waiting(time.Minute)}.Plan(Cut()), []float64{5, 16, 45, 60, 85}, []float64{4, 173, 154, 145, 13}},
+		"3 to 6": {ScaleOut{300, 0, 3, 6, waiting(time.Minute)}.Plan(),
+			[]float64{0, 15, 30, 45, 54, 65, 77}, []float64{101, 79, 59, 38, 26, 15, 12}},
+		"3 to 6, closing on GOAWAY": {ScaleOut{300, 0, 3, 6, Lifetime{time.Minute, ClosesOnGoAway}}.Plan(),
+			[]float64{15, 30, 45, 54}, []float64{75, 51, 28, 16}},
+		"3 to 6, started together": {together, []float64{0, 65, 70, 77}, []float64{101, 101, 62, 12}},
+		"6 of 8 lost": {MassLoss{400, 8, 6, 6, 15 * time.Second, 0, waiting(time.Minute)}.Plan(Cut()),
+			[]float64{5, 16, 45, 60, 85}, []float64{4, 173, 154, 145, 13}},
 	} {
 		c.plan.Readings = nil
 		for _, s := range c.t {
@@ -110,7 +116,8 @@ func TestGrowingPool(t *testing.T) {
 
 // Halving the age does not halve the rebalancing time, unless clients close on GOAWAY.
 func TestTheGraceDoesNotScale(t *testing.T) {
-	for grace, want := range map[time.Duration][2]time.Duration{WaitsForCut: {77 * time.Second, 44 * time.Second}, ClosesOnGoAway: {66 * time.Second, 33 * time.Second}} {
+	for grace, want := range map[time.Duration][2]time.Duration{WaitsForCut: {77 * time.Second, 44 * time.Second},
+		ClosesOnGoAway: {66 * time.Second, 33 * time.Second}} {
 		for i, age := range []time.Duration{time.Minute, 30 * time.Second} {
 			if end, ok := (ScaleOut{300, 0, 3, 6, Lifetime{age, grace}}).RebalanceTime(); !ok || end != want[i] {
 				t.Errorf("age %v, grace %v: over after %v, want %v", age, grace, end, want[i])

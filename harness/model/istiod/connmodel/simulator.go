@@ -86,8 +86,10 @@ func NewSimulator(plan SimulationPlan) (*Simulator, error) {
 		base: plan.BackOff.Base.Seconds(), cap: plan.BackOff.Cap.Seconds(),
 		limit: plan.FinalPool().EvenThreshold(), settled: plan.LastEventAt(),
 		state: make([]state, connections), where: make([]int32, connections), stamp: make([]uint32, connections),
-		attempt: make([]uint8, connections), template: make([]Attempt, connections), ends: make([]float64, connections), starts: make([]float64, connections), orphaned: make([]float64, connections),
-		count: make([]int32, replicas), token: make([]float64, replicas), discoveredAt: make([]float64, replicas), gone: make([]departed, replicas), ready: make([]int32, 0, replicas),
+		attempt: make([]uint8, connections), template: make([]Attempt, connections), ends: make([]float64, connections),
+		starts: make([]float64, connections), orphaned: make([]float64, connections),
+		count: make([]int32, replicas), token: make([]float64, replicas), discoveredAt: make([]float64, replicas),
+		gone: make([]departed, replicas), ready: make([]int32, 0, replicas),
 		queue: queue{make([]entry, 0, 2*connections)},
 	}
 	s.observed = plan.attemptsByReplica(replicas)

@@ -40,7 +40,8 @@ func simulate(t *testing.T, plan SimulationPlan, runs int) *Bands {
 
 func TestIdlePoolStaysAtBaseline(t *testing.T) {
 	for _, grace := range []time.Duration{WaitsForCut, ClosesOnGoAway} {
-		plan := SimulationPlan{Connections: 400, Replicas: 8, Lifetime: Lifetime{time.Minute, grace}, Start: Equilibrium, Readings: Every(20*time.Second, 5*time.Minute)}
+		plan := SimulationPlan{Connections: 400, Replicas: 8, Lifetime: Lifetime{time.Minute, grace},
+			Start: Equilibrium, Readings: Every(20*time.Second, 5*time.Minute)}
 		b := simulate(t, plan, 1000)
 		within4(t, b, func(time.Duration) float64 { return plan.FinalPool().BaselineCoV() })
 		rate := b.Connects.Mean() / 300
@@ -51,11 +52,13 @@ func TestIdlePoolStaysAtBaseline(t *testing.T) {
 func TestScaleOutMatchesFormula(t *testing.T) {
 	for _, grace := range []time.Duration{WaitsForCut, ClosesOnGoAway} {
 		s := ScaleOut{Connections: 300, From: 3, To: 6, Lifetime: Lifetime{time.Minute, grace}}
-		plan := SimulationPlan{Connections: 300, Replicas: 3, Lifetime: s.Lifetime, Start: Equilibrium, Events: Ready(0, 0, 0), Readings: Every(6*time.Second, 90*time.Second)}
+		plan := SimulationPlan{Connections: 300, Replicas: 3, Lifetime: s.Lifetime, Start: Equilibrium,
+			Events: Ready(0, 0, 0), Readings: Every(6*time.Second, 90*time.Second)}
 		within4(t, simulate(t, plan, 1000), s.CoV)
 	}
 	grown := ScaleOut{Connections: 150, Joining: 150, From: 3, To: 6, Lifetime: waiting(time.Minute)}
-	plan := SimulationPlan{Connections: 150, Replicas: 3, Lifetime: grown.Lifetime, Start: Equilibrium, Events: append(Ready(0, 0, 0), Arrive(150, 0, 0)...), Readings: Every(6*time.Second, 60*time.Second)}
+	plan := SimulationPlan{Connections: 150, Replicas: 3, Lifetime: grown.Lifetime, Start: Equilibrium,
+		Events: append(Ready(0, 0, 0), Arrive(150, 0, 0)...), Readings: Every(6*time.Second, 60*time.Second)}
 	within4(t, simulate(t, plan, 1000), grown.CoV)
 }
 
@@ -210,7 +213,8 @@ func TestARestartMovesEverythingAtOnce(t *testing.T) {
 }
 
 func TestPlansThatAreRefused(t *testing.T) {
-	good := SimulationPlan{Connections: 10, Replicas: 2, Lifetime: waiting(time.Minute), Start: Equilibrium, Readings: Every(time.Second, time.Minute)}
+	good := SimulationPlan{Connections: 10, Replicas: 2, Lifetime: waiting(time.Minute), Start: Equilibrium,
+		Readings: Every(time.Second, time.Minute)}
 	if _, err := NewSimulator(good); err != nil {
 		t.Fatal(err)
 	}

@@ -87,7 +87,8 @@ func (b *Bands) Check(m Metric, observed []Observation) (Outcome, error) {
 	for i, o := range observed {
 		at, ok := slices.BinarySearch(b.Plan.Readings, o.At)
 		if !ok {
-			return Outcome{}, fmt.Errorf("%s was read at %v, where the simulation was not: give the plan the times of the readings", m, o.At)
+			return Outcome{}, fmt.Errorf("%s was read at %v, where the simulation was not: give the plan the times of the readings",
+				m, o.At)
 		}
 		if math.IsNaN(o.Value) || math.IsInf(o.Value, 0) {
 			return Outcome{}, fmt.Errorf("%s at %v is %g: leave out what was not read", m, o.At, o.Value)
@@ -125,5 +126,6 @@ func (o Outcome) String() string {
 		word = "inside"
 	}
 	return fmt.Sprintf("%s %s: %.0f %% of %d readings off the 5-95 %% band, %.2f sd off throughout (up to %.2f are usual), farthest %.1f sd at %v: %.4g, expected %.4g (up to %.1f sd are usual)",
-		o.Metric, word, 100*o.Share, o.Tolerance.Readings, o.Scatter, o.Tolerance.Scatter, o.Distance, o.Worst.At, o.Worst.Value, o.WorstBand.Mean, o.Tolerance.Distance)
+		o.Metric, word, 100*o.Share, o.Tolerance.Readings, o.Scatter, o.Tolerance.Scatter, o.Distance, o.Worst.At,
+		o.Worst.Value, o.WorstBand.Mean, o.Tolerance.Distance)
 }

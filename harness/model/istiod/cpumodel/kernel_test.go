@@ -154,8 +154,10 @@ func TestBoundsHoldForAnyLoad(t *testing.T) {
 			for j := i + 1; j < len(marks); j++ {
 				c := between(marks[i], marks[j])
 				a := cpumodel.Cgroup{Limit: limit, CPUs: cpus}
-				if c.Throttled > a.MaxThrottled(c) || c.Throttled < a.MinThrottled(c) || c.Use > a.MaxUsage(c.Span) || c.Periods > cpumodel.MaxPeriods(c.Span) {
-					t.Fatalf("limit %s on %d CPUs, bursts of %s every %s: %+v, throttled %d to %d, use up to %s", limit, cpus, l.burst, l.pause, c, a.MinThrottled(c), a.MaxThrottled(c), a.MaxUsage(c.Span))
+				if c.Throttled > a.MaxThrottled(c) || c.Throttled < a.MinThrottled(c) || c.Use > a.MaxUsage(c.Span) ||
+					c.Periods > cpumodel.MaxPeriods(c.Span) {
+					t.Fatalf("limit %s on %d CPUs, bursts of %s every %s: %+v, throttled %d to %d, use up to %s",
+						limit, cpus, l.burst, l.pause, c, a.MinThrottled(c), a.MaxThrottled(c), a.MaxUsage(c.Span))
 				}
 				if c.Throttled > 0 {
 					throttled++
@@ -172,7 +174,8 @@ func TestBoundsHoldForAnyLoad(t *testing.T) {
 }
 
 func between(a, b cpumodel.CPUStats) cpumodel.CPUStats {
-	return cpumodel.CPUStats{Span: b.Span - a.Span, Use: b.Use - a.Use, Lost: b.Lost - a.Lost, Periods: b.Periods - a.Periods, Throttled: b.Throttled - a.Throttled}
+	return cpumodel.CPUStats{Span: b.Span - a.Span, Use: b.Use - a.Use, Lost: b.Lost - a.Lost,
+		Periods: b.Periods - a.Periods, Throttled: b.Throttled - a.Throttled}
 }
 
 // An idle cgroup's periods are not counted, and steady use at the limit is never throttled. Usage

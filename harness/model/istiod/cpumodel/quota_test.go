@@ -44,7 +44,8 @@ func TestValuesDerivedFromLimit(t *testing.T) {
 		"two":                             {2000, 2, 2, 2, 200 * ms},
 		"more than the machine has":       {3500, 4, 2, 4, 350 * ms},
 	} {
-		if c.limit.ChartProcs() != c.chart || c.limit.RuntimeProcs(2) != c.runtime2 || c.limit.RuntimeProcs(64) != c.many || c.limit.Quota() != c.quota {
+		if c.limit.ChartProcs() != c.chart || c.limit.RuntimeProcs(2) != c.runtime2 || c.limit.RuntimeProcs(64) != c.many ||
+			c.limit.Quota() != c.quota {
 			t.Errorf("%s: %d, %d, %d, %s", name, c.limit.ChartProcs(), c.limit.RuntimeProcs(2), c.limit.RuntimeProcs(64), c.limit.Quota())
 		}
 	}

@@ -34,7 +34,9 @@ func (h Hypothesis) Evaluate(all []Observation, level float64) (Verdict, error) 
 	for i, name := range [terms]string{"istiod alone", "per endpoint", "per connection", "per connection and endpoint"} {
 		if in := l.Term(i, level); !in.Contains(claimed[i]) {
 			v.Accepted = false
-			v.Mismatches = append(v.Mismatches, fmt.Sprintf("%s: %s, measured %s (%s to %s)", name, FormatBytes(claimed[i]), FormatBytes(in.Value), FormatBytes(in.Low), FormatBytes(in.High)))
+			v.Mismatches = append(v.Mismatches,
+				fmt.Sprintf("%s: %s, measured %s (%s to %s)", name, FormatBytes(claimed[i]), FormatBytes(in.Value),
+					FormatBytes(in.Low), FormatBytes(in.High)))
 		}
 	}
 	return v, nil

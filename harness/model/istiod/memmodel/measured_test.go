@@ -56,7 +56,8 @@ func TestCommittedMeasurementsAreSound(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, m := range all {
-		if m.Run == "" || m.LiveIdle <= 0 || m.LiveRamp <= 0 || m.LiveBurst <= 0 || m.Idle <= m.LiveIdle || m.Ramp < m.Idle || m.Push < m.Ramp || m.Burst <= m.LiveBurst {
+		if m.Run == "" || m.LiveIdle <= 0 || m.LiveRamp <= 0 || m.LiveBurst <= 0 || m.Idle <= m.LiveIdle ||
+			m.Ramp < m.Idle || m.Push < m.Ramp || m.Burst <= m.LiveBurst {
 			t.Errorf("%+v", m)
 		}
 	}

@@ -107,7 +107,8 @@ func TestIntervalsHaveNominalCoverage(t *testing.T) {
 	// The margin is four standard deviations for 2,000 trials, plus the bias from dividing by noisy
 	// values.
 	const low, high = 0.85, 0.93
-	for name, n := range map[string]int{"a further measurement": inside, "base": terms[0], "per endpoint": terms[1], "per connection": terms[2], "per pair": terms[3]} {
+	for name, n := range map[string]int{"a further measurement": inside, "base": terms[0], "per endpoint": terms[1],
+		"per connection": terms[2], "per pair": terms[3]} {
 		if share := float64(n) / runs; share < low || share > high {
 			t.Errorf("%s is inside its interval in %.3f of all cases, the level is %g", name, share, level)
 		}
@@ -177,7 +178,8 @@ func TestCorrectHypothesisIsAccepted(t *testing.T) {
 func TestBytesAreWrittenWithThreeDigits(t *testing.T) {
 	t.Parallel()
 	for bytes, want := range map[float64]string{
-		0: "0 B", 8.04: "8.04 B", 83.12: "83.1 B", 512: "512 B", 999.6: "1 kB", 1999: "2 kB", 99.96e3: "100 kB", 240e6: "240 MB", 1.52e9: "1.52 GB", 4e12: "4000 GB", -1500: "-1.5 kB",
+		0: "0 B", 8.04: "8.04 B", 83.12: "83.1 B", 512: "512 B", 999.6: "1 kB", 1999: "2 kB", 99.96e3: "100 kB",
+		240e6: "240 MB", 1.52e9: "1.52 GB", 4e12: "4000 GB", -1500: "-1.5 kB",
 	} {
 		if got := memmodel.FormatBytes(bytes); got != want {
 			t.Errorf("%g: %q, want %q", bytes, got, want)
@@ -188,7 +190,8 @@ func TestBytesAreWrittenWithThreeDigits(t *testing.T) {
 func ExampleRegression_Predict() {
 	l, _ := memmodel.FitProportional([]memmodel.Observation{
 		{Load: memmodel.Load{}, Bytes: 100e6}, {Load: memmodel.Load{Endpoints: 1000, Visible: 1000}, Bytes: 102e6},
-		{Load: memmodel.Load{Connections: 100}, Bytes: 110e6}, {Load: memmodel.Load{Connections: 100, Endpoints: 1000, Visible: 1000}, Bytes: 152e6},
+		{Load: memmodel.Load{Connections: 100}, Bytes: 110e6},
+		{Load: memmodel.Load{Connections: 100, Endpoints: 1000, Visible: 1000}, Bytes: 152e6},
 		{Load: memmodel.Load{Connections: 100, Endpoints: 1000, Visible: 100}, Bytes: 116e6},
 	})
 	in := l.Predict(memmodel.Load{Connections: 200, Endpoints: 1000, Visible: 1000}, 0.95)

@@ -265,7 +265,8 @@ func parseOptions(words []string) (rollouts.RollbackOptions, error) {
 				o.StableAvailable = &n
 			}
 		default:
-			return o, fmt.Errorf("unknown option %q (known: old-still-up, abort=N, promote-full-first, promote-pauses, stable-available=N)", word)
+			return o, fmt.Errorf("unknown option %q (known: old-still-up, abort=N, promote-full-first, promote-pauses, stable-available=N)",
+				word)
 		}
 	}
 	return o, nil

@@ -33,7 +33,8 @@ func Context(t testing.TB) context.Context {
 		return t.Context()
 	}
 	left := time.Until(deadline)
-	ctx, cancel := context.WithTimeoutCause(t.Context(), left*9/10, fmt.Errorf("it did not come in the %s that the tests had left", left.Round(time.Second)))
+	ctx, cancel := context.WithTimeoutCause(t.Context(), left*9/10,
+		fmt.Errorf("it did not come in the %s that the tests had left", left.Round(time.Second)))
 	t.Cleanup(cancel)
 	return ctx
 }

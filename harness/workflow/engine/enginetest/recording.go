@@ -117,7 +117,9 @@ func (rc *Recording) Find(resource string, nth int, match func(o *recording.Obje
 // StepBegin returns the index of the record that starts the named step.
 func (rc *Recording) StepBegin(name string) int {
 	rc.t.Helper()
-	i := slices.IndexFunc(rc.Facts, func(f recording.Record) bool { return f.Step != nil && f.Step.Name == name && f.Step.Phase == "begin" })
+	i := slices.IndexFunc(rc.Facts, func(f recording.Record) bool {
+		return f.Step != nil && f.Step.Name == name && f.Step.Phase == "begin"
+	})
 	if i < 0 {
 		rc.t.Fatalf("the recording has no step %q", name)
 	}

@@ -16,7 +16,8 @@ func newRecording(t *testing.T) *Recording {
 	requests := func(client string, seq int64) {
 		rc.Facts = append(rc.Facts, recording.Record{T: 100 * (seq + 1), Traffic: &recording.Traffic{
 			Client: client, Seq: seq, FromNS: 100 * seq, ToNS: 100 * (seq + 1), Due: 10,
-			Answers: []recording.PodResponses{{Version: "v1", Pod: "a", N: 4}, {Version: "v1", Pod: "b", N: 4}, {Version: "v2", Pod: "c", N: 2}},
+			Answers: []recording.PodResponses{{Version: "v1", Pod: "a", N: 4}, {Version: "v1", Pod: "b", N: 4},
+				{Version: "v2", Pod: "c", N: 2}},
 			Latency: []recording.Bucket{{US: 100, N: 3}, {US: 200, N: 7}},
 		}})
 	}

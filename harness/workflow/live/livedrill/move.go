@@ -22,7 +22,8 @@ var (
 )
 
 // statusCommands are the moves that write only the Rollout's status.
-var statusCommands = []string{rollout.MovePromote, rollout.MovePromoteFull, rollout.MoveSkipStep, rollout.MoveSkipAll, rollout.MoveAbort, rollout.MoveRetry}
+var statusCommands = []string{rollout.MovePromote, rollout.MovePromoteFull, rollout.MoveSkipStep, rollout.MoveSkipAll,
+	rollout.MoveAbort, rollout.MoveRetry}
 
 // moveScope describes what a move writes and the trust tier that it needs.
 type moveScope struct {
@@ -40,7 +41,9 @@ func scopeOf(m rollout.ScriptMove) (moveScope, error) {
 	switch {
 	case m.Lose != nil || m.Regain != nil:
 		return moveScope{}, fmt.Errorf("%s: pods are not ours there, and nobody decides over their readiness", m)
-	case m.Set != nil || m.Load != nil || slices.Contains([]string{rollout.MoveAnalysisSucceeds, rollout.MoveAnalysisFails, rollout.MoveUnpinStable, rollout.MoveRestartPods}, m.Keyword):
+	case m.Set != nil || m.Load != nil ||
+		slices.Contains([]string{rollout.MoveAnalysisSucceeds, rollout.MoveAnalysisFails, rollout.MoveUnpinStable, rollout.MoveRestartPods},
+			m.Keyword):
 		return moveScope{}, fmt.Errorf("%s: that is made on clusters of Reckon's own only; leave out --context", m)
 	case m.AffectsController():
 		return moveScope{}, fmt.Errorf("%s: the controller there is not ours; `reckon watch --all` judges its upgrade", m)
@@ -85,7 +88,8 @@ func instruction(m rollout.ScriptMove) string {
 	case m.Keyword == rollout.MoveDropLastWeight:
 		change = "remove the last setWeight from the steps"
 	default:
-		change = rollout.ScriptMove{Keyword: m.Keyword, Revision: m.Revision, Details: rollout.Details{Scale: m.Scale, Steps: m.Steps, Wait: m.Wait}}.String()
+		change = rollout.ScriptMove{Keyword: m.Keyword, Revision: m.Revision,
+			Details: rollout.Details{Scale: m.Scale, Steps: m.Steps, Wait: m.Wait}}.String()
 	}
 	if m.By == "git" {
 		change += ", then commit and sync"

@@ -223,7 +223,8 @@ func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *infer.RolloutState
 		return nil, nil, err
 	}
 	if slices.ContainsFunc(left, func(j *Journal) bool { return j.Namespace == d.Namespace && j.Name == d.Name }) {
-		return nil, nil, trust.Refuse("%s/%s: a drill is at work there, or did not put back what it changed: then `reckon clean --context %s` does", d.Namespace, d.Name, d.Access.Context)
+		return nil, nil, trust.Refuse("%s/%s: a drill is at work there, or did not put back what it changed: then `reckon clean --context %s` does",
+			d.Namespace, d.Name, d.Access.Context)
 	}
 	o, err := t.get(ctx)
 	if err != nil {
@@ -248,7 +249,8 @@ func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *infer.RolloutState
 	stop := fmt.Sprintf("kubectl -n %s annotate rollout %s %s=WHY", d.Namespace, d.Name, StopAnnotation)
 	out := &Plan{
 		Drill: d.Drill, Context: d.Access.Context, Server: d.Access.Server, Cluster: d.Access.UID, Rollout: d.Namespace + "/" + d.Name,
-		Version: d.Version, Replicas: params.Replicas, Template: now.Desired, Spec: digest(spec), Writes: writesOf(d.Namespace, d.Name, d.Script),
+		Version: d.Version, Replicas: params.Replicas, Template: now.Desired, Spec: digest(spec),
+		Writes:   writesOf(d.Namespace, d.Name, d.Script),
 		Managers: managers(o), Stop: stop, Gate: d.Gate,
 	}
 	out.Moves = d.steps(params)
@@ -264,8 +266,9 @@ func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *infer.RolloutState
 	}
 	out.Notes = append(scenario.VersionSet{scenario.ArgoRollouts: {d.Version}}.Notes(), rollbackCaveats(params)...)
 	if tool := gitOpsOwner(o); tool != nil && changesSpec(d.Script) {
-		out.Notes = append(out.Notes, fmt.Sprintf("--allow-drift: the Rollout is managed by %s and will differ from Git during the drill. %s. "+
-			"That would end the drill as invalid", tool, tool.reverts))
+		out.Notes = append(out.Notes,
+			fmt.Sprintf("--allow-drift: the Rollout is managed by %s and will differ from Git during the drill. %s. "+
+				"That would end the drill as invalid", tool, tool.reverts))
 	}
 	return out, now, nil
 }
@@ -337,7 +340,8 @@ func (d *Drill) autoscaler(ctx context.Context) (name string, maxReplicas int, e
 	if err != nil {
 		return "", 0, err
 	}
-	raw, err := kube.CoreV1().RESTClient().Get().AbsPath("/apis/autoscaling/v2/namespaces/" + d.Namespace + "/horizontalpodautoscalers").DoRaw(ctx)
+	raw, err := kube.CoreV1().RESTClient().Get().AbsPath("/apis/autoscaling/v2/namespaces/" + d.Namespace +
+		"/horizontalpodautoscalers").DoRaw(ctx)
 	if apierrors.IsForbidden(err) { // the permission check reports this and blocks the run
 		return "", 0, nil
 	}

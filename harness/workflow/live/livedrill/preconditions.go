@@ -35,7 +35,8 @@ func (d *Drill) checkPreconditions(o *unstructured.Unstructured, now *infer.Roll
 		switch {
 		case r.field == nil:
 		case refers && slices.Equal(r.field, templateField):
-			return trust.Refuse("%s has its template from another object, which a drill does not touch: write script[%d] as %q", name, i, m.String()+" by you")
+			return trust.Refuse("%s has its template from another object, which a drill does not touch: write script[%d] as %q",
+				name, i, m.String()+" by you")
 		case gitOpsOwner(o) != nil && !d.AllowDrift:
 			tool := gitOpsOwner(o)
 			return trust.Refuse("%s is managed by %s, and %q would make it differ from Git. %s. "+

@@ -67,8 +67,9 @@ func (s *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return fmt.Sprintf(`{"kind":"APIGroup","apiVersion":"v1","name":%q,"versions":[%s],"preferredVersion":%s}`, name, v, v)
 	}
 	response := map[string]string{
-		"/api":                           `{"kind":"APIVersions","versions":["v1"]}`,
-		"/apis":                          `{"kind":"APIGroupList","apiVersion":"v1","groups":[` + group("apps", "v1") + "," + group("argoproj.io", "v1alpha1") + `]}`,
+		"/api": `{"kind":"APIVersions","versions":["v1"]}`,
+		"/apis": `{"kind":"APIGroupList","apiVersion":"v1","groups":[` + group("apps", "v1") +
+			"," + group("argoproj.io", "v1alpha1") + `]}`,
 		"/apis/apps":                     group("apps", "v1"),
 		"/apis/argoproj.io":              group("argoproj.io", "v1alpha1"),
 		"/api/v1":                        resources("v1", "Namespace namespaces"),
@@ -95,10 +96,12 @@ func (s *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (s *apiServer) site(t *testing.T) livewatch.Site {
 	t.Helper()
 	config := api.NewConfig()
-	config.Clusters["c"] = &api.Cluster{Server: s.URL, CertificateAuthorityData: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw})}
+	config.Clusters["c"] = &api.Cluster{Server: s.URL,
+		CertificateAuthorityData: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw})}
 	config.AuthInfos["u"] = &api.AuthInfo{Token: "t"}
 	config.Contexts["stage"] = &api.Context{Cluster: "c", AuthInfo: "u"}
-	cfg := trust.Config{Kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"), File: filepath.Join(t.TempDir(), "trust.yaml"), Getenv: func(string) string { return "" }}
+	cfg := trust.Config{Kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"), File: filepath.Join(t.TempDir(), "trust.yaml"),
+		Getenv: func(string) string { return "" }}
 	if err := clientcmd.WriteToFile(*config, cfg.Kubeconfig); err != nil {
 		t.Fatal(err)
 	}
@@ -110,7 +113,8 @@ func (s *apiServer) site(t *testing.T) livewatch.Site {
 	if _, err := trust.Add(cfg.File, c); err != nil {
 		t.Fatal(err)
 	}
-	access, err := cfg.Open(t.Context(), time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), trust.Request{Context: "stage", Namespace: "shop", Tier: trust.Template})
+	access, err := cfg.Open(t.Context(), time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC),
+		trust.Request{Context: "stage", Namespace: "shop", Tier: trust.Template})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,7 +135,8 @@ func TestScriptsMakeOnlyPlannedWrites(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = rec.Stop(t.Context()) })
-	phrases := append(rollout.Keywords(), "roll back to 1", "scale 5", "wait 1s", "update by git", "scale 3 by you", "lose 1 canary", "regain canary", "controller v1.9.2", `{"steps":[20]}`)
+	phrases := append(rollout.Keywords(), "roll back to 1", "scale 5", "wait 1s", "update by git", "scale 3 by you",
+		"lose 1 canary", "regain canary", "controller v1.9.2", `{"steps":[20]}`)
 	total := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		var script rollout.Script

@@ -43,7 +43,8 @@ func (d *Drill) restore(ctx context.Context, t *target) (string, error) {
 		return describeRestore(t.journal, t.original, final), nil
 	}
 	return "", &cluster.CleanupError{
-		Resources: fmt.Sprintf("what a drill changed of %s/%s", d.Namespace, d.Name), Remedy: cluster.CleanCommand + " --context " + d.Access.Context, Err: cause(ctx, err),
+		Resources: fmt.Sprintf("what a drill changed of %s/%s", d.Namespace, d.Name),
+		Remedy:    cluster.CleanCommand + " --context " + d.Access.Context, Err: cause(ctx, err),
 	}
 }
 
@@ -106,7 +107,8 @@ func describeRestore(j *Journal, original, final *unstructured.Unstructured) str
 	var text string
 	switch {
 	case len(differing) > 0:
-		text = fmt.Sprintf("No change by Reckon is left in the spec of %s. Another client changed %s, which Reckon did not revert.", name, strings.Join(differing, " and "))
+		text = fmt.Sprintf("No change by Reckon is left in the spec of %s. Another client changed %s, which Reckon did not revert.",
+			name, strings.Join(differing, " and "))
 	case original != nil:
 		text = fmt.Sprintf("Restored %s: the spec is the same as before the drill.", name)
 	default:
@@ -215,7 +217,8 @@ func restoreOrders(steps []restoreStep, promote bool) [][]restoreStep {
 		rest := slices.Concat(steps[:i], steps[i+1:])
 		for _, way := range restoreOrders(rest, promote) {
 			out = append(out, append([]restoreStep{first}, way...))
-			if first.field != nil && slices.Equal(first.field.Path, templateField) && !slices.ContainsFunc(way, func(s restoreStep) bool { return s.field == nil }) {
+			if first.field != nil && slices.Equal(first.field.Path, templateField) &&
+				!slices.ContainsFunc(way, func(s restoreStep) bool { return s.field == nil }) {
 				hurried, at := first, full
 				hurried.hurried, at.move.AtOnce = true, true
 				out = append(out, append([]restoreStep{hurried, at}, way...))

@@ -25,7 +25,8 @@ func rolloutState(t *testing.T, stable string, index, weight int) *infer.Rollout
 	t.Helper()
 	live := &infer.LiveTracker{Namespace: "shop", Name: "checkout"}
 	put := func(rv uint64, resource, name, body string) {
-		live.Add(0, recording.Object{Change: recording.Listed, Resource: resource, Namespace: "shop", Name: name, RV: rv, Body: json.RawMessage(body)})
+		live.Add(0, recording.Object{Change: recording.Listed, Resource: resource, Namespace: "shop", Name: name,
+			RV: rv, Body: json.RawMessage(body)})
 	}
 	set := func(hash string, revision, pods int) string {
 		return fmt.Sprintf(`{"metadata":{"name":"%s","namespace":"shop","creationTimestamp":"2026-01-01T00:0%d:00Z","labels":{"rollouts-pod-template-hash":"%[1]s"},
@@ -40,13 +41,15 @@ func rolloutState(t *testing.T, stable string, index, weight int) *infer.Rollout
 	put(2, runner.ReplicaSets, "b", set("b", 2, 10))
 	put(3, runner.Services, "canary", service("canary", "b"))
 	put(4, runner.Services, "stable", service("stable", stable))
-	put(5, runner.VirtualServices, "checkout", fmt.Sprintf(`{"metadata":{"name":"checkout","namespace":"shop"},"spec":{"http":[{"name":"primary","route":[
+	put(5, runner.VirtualServices, "checkout",
+		fmt.Sprintf(`{"metadata":{"name":"checkout","namespace":"shop"},"spec":{"http":[{"name":"primary","route":[
 		{"destination":{"host":"stable"},"weight":%d},{"destination":{"host":"canary"},"weight":%d}]}]}}`, 100-weight, weight))
-	put(6, runner.Rollouts, "checkout", fmt.Sprintf(`{"apiVersion":"argoproj.io/v1alpha1","kind":"Rollout","metadata":{"name":"checkout","namespace":"shop","generation":3},
+	put(6, runner.Rollouts, "checkout",
+		fmt.Sprintf(`{"apiVersion":"argoproj.io/v1alpha1","kind":"Rollout","metadata":{"name":"checkout","namespace":"shop","generation":3},
 		"spec":{"replicas":10,"rollbackWindow":{"revisions":3},"selector":{"matchLabels":{"app":"x"}},"template":{"metadata":{"labels":{"app":"x"}},"spec":{"containers":[{"name":"app","image":"i"}]}},
 		"strategy":{"canary":{"canaryService":"canary","stableService":"stable","trafficRouting":{"istio":{"virtualService":{"name":"checkout","routes":["primary"]}}},"steps":[{"setWeight":5},{"pause":{}}]}}},
 		"status":{"observedGeneration":"3","stableRS":%q,"currentPodHash":"b","currentStepIndex":%d,"phase":"Healthy","canary":{"weights":{"canary":{"weight":%d,"podTemplateHash":"b"},"stable":{"weight":%d,"podTemplateHash":%[1]q}}}}}`,
-		stable, index, weight, 100-weight))
+			stable, index, weight, 100-weight))
 	r, err := live.Replay()
 	if err != nil {
 		t.Fatal(err)
@@ -92,7 +95,8 @@ func TestJournalsOfEarlierReleasesAreRestored(t *testing.T) {
 	dir := t.TempDir()
 	const journal = `{"cluster":"k","context":"stage","namespace":"shop","name":"checkout","uid":"u","version":"v1.8.2","hash":"a",
 		"fields":[{"path":["spec","replicas"],"found":2,"wrote":[5]}]}`
-	if err := errors.Join(os.Mkdir(filepath.Join(dir, "k"), 0o700), os.WriteFile(filepath.Join(dir, "k", "shop.checkout.json"), []byte(journal), 0o600)); err != nil {
+	if err := errors.Join(os.Mkdir(filepath.Join(dir, "k"), 0o700),
+		os.WriteFile(filepath.Join(dir, "k", "shop.checkout.json"), []byte(journal), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	journals, err := LoadJournals(dir, "k")
@@ -100,13 +104,15 @@ func TestJournalsOfEarlierReleasesAreRestored(t *testing.T) {
 		t.Fatalf("%v, %v", journals, err)
 	}
 	live := func(uid string, replicas int64) *unstructured.Unstructured {
-		return &unstructured.Unstructured{Object: map[string]any{"metadata": map[string]any{"uid": uid}, "spec": map[string]any{"replicas": replicas}}}
+		return &unstructured.Unstructured{Object: map[string]any{"metadata": map[string]any{"uid": uid},
+			"spec": map[string]any{"replicas": replicas}}}
 	}
 	if todo := journals[0].fieldsOwnedBy(ownerReckon, live("u", 5)); len(todo) != 1 {
 		t.Errorf("fields to restore: %v", todo)
 	}
 	for want, o := range map[string]*unstructured.Unstructured{
-		"has its original value": live("u", 2), "Another client changed spec.replicas": live("u", 3), "nothing was restored": live("new", 2),
+		"has its original value": live("u", 2), "Another client changed spec.replicas": live("u", 3),
+		"nothing was restored": live("new", 2),
 	} {
 		if got := describeRestore(journals[0], nil, o); !strings.Contains(got, want) {
 			t.Errorf("%q, want %q", got, want)
@@ -116,7 +122,8 @@ func TestJournalsOfEarlierReleasesAreRestored(t *testing.T) {
 
 func TestGitOpsRefusalsStateWhenTheToolReverts(t *testing.T) {
 	t.Parallel()
-	update, byGit := rollout.ScriptMove{Keyword: rollout.MoveUpdate}, rollout.ScriptMove{Keyword: rollout.MoveUpdate, Details: rollout.Details{By: "git"}}
+	update, byGit := rollout.ScriptMove{Keyword: rollout.MoveUpdate},
+		rollout.ScriptMove{Keyword: rollout.MoveUpdate, Details: rollout.Details{By: "git"}}
 	idle := &infer.RolloutState{Idle: true, Params: &rollout.Params{Replicas: 2}}
 	for label, want := range map[string]string{
 		"argocd.argoproj.io/tracking-id": "if selfHeal is on", "kustomize.toolkit.fluxcd.io/name": "unless the Kustomization is suspended",

@@ -124,7 +124,8 @@ func (d *Drill) prepare(ctx context.Context, rec *livewatch.NamespaceRecorder, i
 	}
 	t.id = id
 	t.journal = &Journal{
-		Cluster: d.Access.UID, Context: d.Access.Context, Namespace: d.Namespace, Name: d.Name, UID: string(t.original.GetUID()), Version: d.Version, Hash: now.Desired,
+		Cluster: d.Access.UID, Context: d.Access.Context, Namespace: d.Namespace, Name: d.Name,
+		UID: string(t.original.GetUID()), Version: d.Version, Hash: now.Desired,
 	}
 	if err := t.journal.begin(d.JournalDir); err != nil {
 		return nil, nil, trust.Refuse("%s/%s: %v", d.Namespace, d.Name, err)

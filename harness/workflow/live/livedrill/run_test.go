@@ -27,7 +27,8 @@ func TestRemovingATemplateFieldIsNotTakenForReckonsWrite(t *testing.T) {
 			{"manager":%q,"time":"2026-01-01T00:00:00Z","fieldsV1":{"f:spec":{"f:template":{}}}}]},
 			"spec":{"template":{"metadata":{"annotations":%s}}},"status":{"stableRS":"b","currentPodHash":%q,"phase":"Healthy"}}`,
 			s.generation, trust.FieldManager, s.annotations, s.hash)
-		state := recording.Object{Resource: runner.Rollouts, Namespace: "shop", Name: "checkout", RV: uint64(i + 1), Body: json.RawMessage(body)}
+		state := recording.Object{Resource: runner.Rollouts, Namespace: "shop", Name: "checkout", RV: uint64(i + 1),
+			Body: json.RawMessage(body)}
 		if err := r.Observe(0, state); err != nil {
 			t.Fatal(err)
 		}

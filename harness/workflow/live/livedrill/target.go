@@ -245,8 +245,9 @@ func (t *target) command(ctx context.Context, word string) error {
 	}
 	c := argorollouts.NewCommands(t.client, t.Version)
 	return map[string]func(context.Context, *v1alpha1.Rollout) error{
-		rollout.MovePromote: c.Promote, rollout.MovePromoteFull: c.PromoteFull, rollout.MoveSkipStep: c.SkipStep, rollout.MoveSkipAll: c.SkipAllSteps,
-		rollout.MoveAbort: c.Abort, rollout.MoveRetry: c.Retry,
+		rollout.MovePromote: c.Promote, rollout.MovePromoteFull: c.PromoteFull, rollout.MoveSkipStep: c.SkipStep,
+		rollout.MoveSkipAll: c.SkipAllSteps,
+		rollout.MoveAbort:   c.Abort, rollout.MoveRetry: c.Retry,
 	}[word](ctx, ro)
 }
 
@@ -267,7 +268,8 @@ const (
 )
 
 // follow polls the Rollout and calls each until it returns true or an error.
-func (t *target) follow(ctx context.Context, each func(now *infer.RolloutState, r *infer.MoveDetector, unchangedFor time.Duration) (done bool, err error)) error {
+func (t *target) follow(ctx context.Context, each func(now *infer.RolloutState, r *infer.MoveDetector,
+	unchangedFor time.Duration) (done bool, err error)) error {
 	tick := t.Clock.NewTicker(pollInterval)
 	defer tick.Stop()
 	states, since := -1, t.recorder.Now()

@@ -34,7 +34,8 @@ func (s Site) FindController(ctx context.Context) (*Controller, error) {
 	for _, namespace := range s.Access.Namespaces {
 		all, err := kube.AppsV1().Deployments(namespace).List(ctx, metav1.ListOptions{})
 		if apierrors.IsForbidden(err) {
-			problems = append(problems, fmt.Sprintf("the context may not list Deployments in %s (see -o role --controller-namespace)", namespace))
+			problems = append(problems,
+				fmt.Sprintf("the context may not list Deployments in %s (see -o role --controller-namespace)", namespace))
 			continue
 		}
 		if err != nil {
@@ -45,7 +46,9 @@ func (s Site) FindController(ctx context.Context) (*Controller, error) {
 				return &Controller{namespace, d.Name, version}, nil
 			}
 			if image := controllerImage(&d); image != "" {
-				problems = append(problems, fmt.Sprintf("neither the image %s of Deployment %s/%s nor its label %s names a release", image, namespace, d.Name, versionLabel))
+				problems = append(problems,
+					fmt.Sprintf("neither the image %s of Deployment %s/%s nor its label %s names a release",
+						image, namespace, d.Name, versionLabel))
 			}
 		}
 	}

@@ -35,7 +35,8 @@ func AnnotateLocalCluster(ctx context.Context, c cluster.Cluster, rolloutsVersio
 	if err != nil {
 		return err
 	}
-	if _, err := kube.CoreV1().Namespaces().Patch(ctx, metav1.NamespaceSystem, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+	if _, err := kube.CoreV1().Namespaces().Patch(ctx, metav1.NamespaceSystem, types.MergePatchType, patch,
+		metav1.PatchOptions{}); err != nil {
 		return fmt.Errorf("annotating the namespace kube-system: %w", err)
 	}
 	return nil

@@ -57,7 +57,8 @@ func (s Site) Record(ctx context.Context, path string, onFault func(error)) (*Na
 		return nil, errors.Join(err, t.file.Close())
 	}
 	t.Recorder, err = recorder.New(recorder.Config{
-		Writer: t.writer, REST: s.Access.Config(), Resources: chosen, Clock: s.Clock, Base: begun, StartTimeout: startLimit, OnFault: onFault,
+		Writer: t.writer, REST: s.Access.Config(), Resources: chosen, Clock: s.Clock, Base: begun,
+		StartTimeout: startLimit, OnFault: onFault,
 	})
 	if err != nil {
 		return nil, errors.Join(err, t.file.Close())

@@ -48,7 +48,8 @@ const rawFile = "witnessed.jsonl.zst"
 // CreateDir creates the run's directory.
 func (r Run) CreateDir() (engine.RunDir, error) {
 	cell := plan.Cell{
-		Name: r.Cell, Drill: r.Drill, Scenario: rollout.Scenario{}.Name(), Provider: cluster.Existing.Name, Guards: r.Guards, Gate: r.Gate, Repeat: 1,
+		Name: r.Cell, Drill: r.Drill, Scenario: rollout.Scenario{}.Name(), Provider: cluster.Existing.Name,
+		Guards: r.Guards, Gate: r.Gate, Repeat: 1,
 		Params: json.RawMessage("{}"), Versions: map[string]string{scenario.ArgoRollouts: r.Version},
 	}
 	return engine.NewRunDir(r.Results, engine.RunPlan{Repetition: 1, Cell: cell}, r.Clock.Now())

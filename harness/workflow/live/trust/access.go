@@ -81,7 +81,8 @@ func (p Config) Open(ctx context.Context, now time.Time, w Request) (*Access, er
 func selectEntry(entries []Cluster, w Request) (Cluster, error) {
 	remedy := CommandLine(w.Context, cmp.Or(w.Namespace, "NAMESPACE"), w.Tier)
 	refuseTier := func(c Cluster) error {
-		return Refuse("%s trusts %s for the tier %s, but this command needs %s. To allow it: %s", c.location, w.Context, c.Tier, w.Tier, remedy)
+		return Refuse("%s trusts %s for the tier %s, but this command needs %s. To allow it: %s", c.location,
+			w.Context, c.Tier, w.Tier, remedy)
 	}
 	relevant := slices.DeleteFunc(slices.Clone(entries), func(c Cluster) bool { return !c.Tier.sameFamily(w.Tier) })
 	if len(relevant) == 0 {
@@ -124,7 +125,8 @@ func (p Config) file() string {
 func (f *kubeContext) matchingEntries(trusted []Cluster, file string, now time.Time) ([]Cluster, error) {
 	here := slices.DeleteFunc(slices.Clone(trusted), func(c Cluster) bool { return !sameServer(c.Server, f.server) })
 	if len(here) == 0 {
-		return nil, Refuse("%s does not trust %s (%s): `reckon trust --context %s` writes down what may be touched there", file, f.context, f.server, f.context)
+		return nil, Refuse("%s does not trust %s (%s): `reckon trust --context %s` writes down what may be touched there",
+			file, f.context, f.server, f.context)
 	}
 	known := slices.DeleteFunc(slices.Clone(here), func(c Cluster) bool { return c.CA != f.ca })
 	if len(known) == 0 {

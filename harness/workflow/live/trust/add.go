@@ -106,10 +106,13 @@ func rewrite(text []byte, entries []Cluster) ([]byte, error) {
 		}
 		field(node, "tier").Value, field(node, "expires").Value = string(c.Tier), c.Expires
 		namespaces := field(node, "namespaces")
-		namespaces.Content = slices.DeleteFunc(namespaces.Content, func(n *yaml.Node) bool { return !slices.Contains(c.Namespaces, n.Value) })
+		namespaces.Content = slices.DeleteFunc(namespaces.Content, func(n *yaml.Node) bool {
+			return !slices.Contains(c.Namespaces, n.Value)
+		})
 		for _, name := range c.Namespaces {
 			if !slices.ContainsFunc(namespaces.Content, func(n *yaml.Node) bool { return n.Value == name }) {
-				namespaces.Content = append(namespaces.Content, &yaml.Node{Kind: yaml.ScalarNode, Style: yaml.DoubleQuotedStyle, Value: name})
+				namespaces.Content = append(namespaces.Content,
+					&yaml.Node{Kind: yaml.ScalarNode, Style: yaml.DoubleQuotedStyle, Value: name})
 			}
 		}
 		kept = append(kept, node)

@@ -76,7 +76,8 @@ func (p Config) find(context string) (*kubeContext, error) {
 	}
 	of, ok := loaded.Contexts[context]
 	if !ok {
-		return nil, Refuse("%s has no context %q%s; there are %s", strings.Join(files, " and "), context, suggest.Hint(context, names), firstNames(names))
+		return nil, Refuse("%s has no context %q%s; there are %s", strings.Join(files, " and "), context,
+			suggest.Hint(context, names), firstNames(names))
 	}
 	cluster, ok := loaded.Clusters[of.Cluster]
 	if !ok {
@@ -85,7 +86,8 @@ func (p Config) find(context string) (*kubeContext, error) {
 	out := &kubeContext{context: context, server: cluster.Server}
 	switch {
 	case cluster.InsecureSkipTLSVerify:
-		return nil, Refuse("the context %s has insecure-skip-tls-verify: anybody could answer in the cluster's place. Give it the cluster's certificate authority", context)
+		return nil, Refuse("the context %s has insecure-skip-tls-verify: anybody could answer in the cluster's place. Give it the cluster's certificate authority",
+			context)
 	case !strings.HasPrefix(strings.ToLower(cluster.Server), "https://"):
 		return nil, Refuse("the context %s leads to %q, expected an address that begins with https://", context, cluster.Server)
 	}

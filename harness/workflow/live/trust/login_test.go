@@ -44,7 +44,8 @@ func TestRefreshedOIDCTokensAreUsedAndSaved(t *testing.T) {
 		}}}
 	})
 	// The tokens belong in the file that defines the user, which need not be the first.
-	p.Kubeconfig, p.Getenv = "", env(map[string]string{"KUBECONFIG": filepath.Join(t.TempDir(), "missing") + string(filepath.ListSeparator) + file})
+	p.Kubeconfig, p.Getenv = "", env(map[string]string{"KUBECONFIG": filepath.Join(t.TempDir(), "missing") +
+		string(filepath.ListSeparator) + file})
 	if _, err := p.Open(t.Context(), now, watchShop); err != nil {
 		t.Fatal(err)
 	}
@@ -77,9 +78,10 @@ func (l unhurriedLogin) RoundTrip(req *http.Request) (*http.Response, error) {
 }
 
 func init() {
-	err := rest.RegisterAuthProviderPlugin("unhurried", func(string, map[string]string, rest.AuthProviderConfigPersister) (rest.AuthProvider, error) {
-		return unhurriedLogin{}, nil
-	})
+	err := rest.RegisterAuthProviderPlugin("unhurried",
+		func(string, map[string]string, rest.AuthProviderConfigPersister) (rest.AuthProvider, error) {
+			return unhurriedLogin{}, nil
+		})
 	if err != nil {
 		panic(err)
 	}

@@ -64,7 +64,8 @@ func RBAC(permissions []Permission, subject *rbacv1.Subject) (string, error) {
 	}
 	for _, namespace := range namespaces {
 		objects = append(objects,
-			&rbacv1.Role{TypeMeta: rbacType("Role"), ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: roleName}, Rules: rules[namespace]},
+			&rbacv1.Role{TypeMeta: rbacType("Role"), ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: roleName},
+				Rules: rules[namespace]},
 			&rbacv1.RoleBinding{
 				TypeMeta: rbacType("RoleBinding"), ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: objectName(*subject)},
 				RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: roleName}, Subjects: []rbacv1.Subject{*subject},
@@ -72,10 +73,12 @@ func RBAC(permissions []Permission, subject *rbacv1.Subject) (string, error) {
 	}
 	identity := Permission{Resource: "namespaces", Verbs: []string{"get"}, Names: []string{metav1.NamespaceSystem}}
 	objects = append(objects,
-		&rbacv1.ClusterRole{TypeMeta: rbacType("ClusterRole"), ObjectMeta: metav1.ObjectMeta{Name: identityRole}, Rules: allow(nil, identity)},
+		&rbacv1.ClusterRole{TypeMeta: rbacType("ClusterRole"), ObjectMeta: metav1.ObjectMeta{Name: identityRole},
+			Rules: allow(nil, identity)},
 		&rbacv1.ClusterRoleBinding{
 			TypeMeta: rbacType("ClusterRoleBinding"), ObjectMeta: metav1.ObjectMeta{Name: objectName(*subject)},
-			RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: identityRole}, Subjects: []rbacv1.Subject{*subject},
+			RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: identityRole},
+			Subjects: []rbacv1.Subject{*subject},
 		})
 	var documents []string
 	for _, o := range objects {
@@ -111,5 +114,6 @@ func allow(rules []rbacv1.PolicyRule, r Permission) []rbacv1.PolicyRule {
 			return rules
 		}
 	}
-	return append(rules, rbacv1.PolicyRule{APIGroups: []string{group}, Resources: []string{resource}, Verbs: r.Verbs, ResourceNames: r.Names})
+	return append(rules, rbacv1.PolicyRule{APIGroups: []string{group}, Resources: []string{resource},
+		Verbs: r.Verbs, ResourceNames: r.Names})
 }

@@ -130,7 +130,8 @@ func (c Cluster) check(node strictyaml.Node) error {
 		return node.Errorf("namespaces are missing: there is none that may be touched")
 	}
 	if !slices.Contains(Tiers(), string(c.Tier)) {
-		return node.At("tier").Errorf("%q is unknown, expected %s%s", c.Tier, strings.Join(Tiers(), ", "), suggest.Hint(string(c.Tier), Tiers()))
+		return node.At("tier").Errorf("%q is unknown, expected %s%s", c.Tier, strings.Join(Tiers(), ", "),
+			suggest.Hint(string(c.Tier), Tiers()))
 	}
 	if _, err := c.end(); err != nil {
 		return node.At("expires").Errorf("%q is no day, expected one such as 2027-01-31", c.Expires)

@@ -118,25 +118,32 @@ func TestUntrustedAccessIsRefused(t *testing.T) {
 		// asked is true if the server should receive credentials.
 		asked bool
 	}{
-		"a context that is only current": {wish: request(func(w *trust.Request) { w.Context = "" }), want: "--context is missing: name the cluster, such as stage, which is current"},
-		"a context that there is not":    {wish: request(func(w *trust.Request) { w.Context = "stge" }), want: `has no context "stge", did you mean "stage"?`},
+		"a context that is only current": {wish: request(func(w *trust.Request) { w.Context = "" }),
+			want: "--context is missing: name the cluster, such as stage, which is current"},
+		"a context that there is not": {wish: request(func(w *trust.Request) { w.Context = "stge" }),
+			want: `has no context "stge", did you mean "stage"?`},
 		"a cluster that nobody wrote down": {
 			entry: func(c *trust.Cluster) { c.Server = "https://elsewhere" }, wish: shop, want: "does not trust stage (https://127.0.0.1",
 		},
-		"another certificate authority": {entry: func(c *trust.Cluster) { c.CA = "sha256:00" }, wish: shop, want: "has another certificate authority than"},
-		"trust that has ended":          {wish: shop, now: time.Date(2027, 2, 1, 0, 0, 0, 0, time.UTC), want: "trusted stage until 2027-01-31"},
+		"another certificate authority": {entry: func(c *trust.Cluster) { c.CA = "sha256:00" }, wish: shop,
+			want: "has another certificate authority than"},
+		"trust that has ended": {wish: shop, now: time.Date(2027, 2, 1, 0, 0, 0, 0, time.UTC), want: "trusted stage until 2027-01-31"},
 		"another cluster at the same address": {
 			place: func(_ *testing.T, s *server, _ *trust.Config) { s.uid = "other" }, wish: shop, asked: true,
 			want: "is another cluster behind the same address than",
 		},
-		"a namespace that is not listed": {wish: request(func(w *trust.Request) { w.Namespace = "prod" }), want: "the namespace prod is not among those of stage", asked: true},
-		"more than the tier":             {wish: request(func(w *trust.Request) { w.Tier = trust.Template }), want: "for the tier status, but this command needs template. To allow it: reckon trust --context stage -n shop --tier template", asked: true},
+		"a namespace that is not listed": {wish: request(func(w *trust.Request) { w.Namespace = "prod" }),
+			want: "the namespace prod is not among those of stage", asked: true},
+		"more than the tier": {wish: request(func(w *trust.Request) { w.Tier = trust.Template }),
+			want:  "for the tier status, but this command needs template. To allow it: reckon trust --context stage -n shop --tier template",
+			asked: true},
 		"no right to see which cluster it is": {
 			place: func(_ *testing.T, s *server, _ *trust.Config) { s.code = http.StatusForbidden }, wish: shop, asked: true,
 			want: "may not get the namespace kube-system",
 		},
 		"credentials that are not taken": {
-			place: func(_ *testing.T, s *server, _ *trust.Config) { s.code = http.StatusUnauthorized }, wish: shop, asked: true, want: "does not take the credentials",
+			place: func(_ *testing.T, s *server, _ *trust.Config) { s.code = http.StatusUnauthorized },
+			wish:  shop, asked: true, want: "does not take the credentials",
 		},
 		"a server that anybody could be": {
 			place: func(t *testing.T, s *server, p *trust.Config) {
@@ -187,9 +194,11 @@ func TestUnplannedWritesAreNotSent(t *testing.T) {
 		t.Fatal(err)
 	}
 	paths := []string{
-		"/apis/argoproj.io/v1alpha1/namespaces/shop/rollouts/checkout/status", "/apis/argoproj.io/v1alpha1/namespaces/shop/rollouts/checkout",
+		"/apis/argoproj.io/v1alpha1/namespaces/shop/rollouts/checkout/status",
+		"/apis/argoproj.io/v1alpha1/namespaces/shop/rollouts/checkout",
 		"/apis/argoproj.io/v1alpha1/namespaces/prod/rollouts/checkout/status", "/apis/argoproj.io/v1alpha1/namespaces/shop/rollouts",
-		"/apis/argoproj.io/v1alpha1/namespaces/shop/rollouts/cart/status", "/api/v1/namespaces/shop", "/api/v1/namespaces/shop/pods/a", "/version",
+		"/apis/argoproj.io/v1alpha1/namespaces/shop/rollouts/cart/status", "/api/v1/namespaces/shop",
+		"/api/v1/namespaces/shop/pods/a", "/version",
 		"/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", "/apis/argoproj.io/v1alpha1/namespaces/shop/rollouts/checkout/scale",
 	}
 	methods := []string{http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete}
@@ -203,7 +212,8 @@ func TestUnplannedWritesAreNotSent(t *testing.T) {
 		if err == nil {
 			resp.Body.Close()
 		}
-		allowed := method == http.MethodGet || method == http.MethodPatch && path == paths[0] || method == http.MethodPost && strings.HasSuffix(path, "reviews")
+		allowed := method == http.MethodGet || method == http.MethodPatch && path == paths[0] ||
+			method == http.MethodPost && strings.HasSuffix(path, "reviews")
 		if allowed && err != nil || !allowed && !errors.Is(err, trust.ErrNotPlanned) {
 			rt.Errorf("%s %s: %v, allowed: %v", method, path, err, allowed)
 		}
@@ -228,18 +238,22 @@ func TestCredentialPluginsFollowKuberc(t *testing.T) {
 			dir := t.TempDir()
 			plugin, kuberc := filepath.Join(dir, "plugin"), filepath.Join(dir, "kuberc")
 			response := `{"kind":"ExecCredential","apiVersion":"client.authentication.k8s.io/v1","status":{"token":"given"}}`
-			if err := errors.Join(os.WriteFile(plugin, []byte("#!/bin/sh\necho '"+response+"'\n"), 0o700), os.WriteFile(kuberc, []byte(c.kuberc), 0o600)); err != nil {
+			if err := errors.Join(os.WriteFile(plugin, []byte("#!/bin/sh\necho '"+response+"'\n"), 0o700),
+				os.WriteFile(kuberc, []byte(c.kuberc), 0o600)); err != nil {
 				t.Fatal(err)
 			}
 			p.Kubeconfig = kubeconfig(t, s, func(config *api.Config) {
-				config.AuthInfos["u"] = &api.AuthInfo{Exec: &api.ExecConfig{Command: plugin, APIVersion: "client.authentication.k8s.io/v1", InteractiveMode: api.NeverExecInteractiveMode}}
+				config.AuthInfos["u"] = &api.AuthInfo{Exec: &api.ExecConfig{Command: plugin,
+					APIVersion: "client.authentication.k8s.io/v1", InteractiveMode: api.NeverExecInteractiveMode}}
 			})
 			p.Getenv = env(map[string]string{"KUBERC": kuberc})
 			_, err := p.Open(t.Context(), now, trust.Request{Context: "stage", Namespace: "shop", Tier: trust.Watch})
 			if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
 				t.Errorf("%v, want %q", err, c.want)
 			}
-			if ran := slices.ContainsFunc(s.requests, func(a string) bool { return strings.HasSuffix(a, "Bearer given") }); ran != (c.want == "") {
+			if ran := slices.ContainsFunc(s.requests, func(a string) bool {
+				return strings.HasSuffix(a, "Bearer given")
+			}); ran != (c.want == "") {
 				t.Errorf("the server was asked %q", s.requests)
 			}
 		})
@@ -250,15 +264,17 @@ func TestAddHandlesHandEditedFiles(t *testing.T) {
 	t.Parallel()
 	entry := "- context: stage\n  server: https://stage\n  ca: sha256:ab\n  uid: u\n  namespaces: [shop]\n  tier: watch\n  expires: \"2027-01-31\"\n"
 	head := "apiVersion: reckon/v1\nkind: Trust\nclusters:\n"
-	more := trust.Cluster{Context: "it's: #2", Server: "https://two", CA: "sha256:cd", UID: "v", Namespaces: []string{"1", "on"}, Tier: trust.Template, Expires: "2027-02-28"}
+	more := trust.Cluster{Context: "it's: #2", Server: "https://two", CA: "sha256:cd", UID: "v",
+		Namespaces: []string{"1", "on"}, Tier: trust.Template, Expires: "2027-02-28"}
 	for name, c := range map[string]struct {
 		text string
 		add  trust.Cluster
 		want string // in the error
 	}{
-		"a comment stays":               {"# ask Kim\n" + head + entry + "# the end\n", more, ""},
-		"no line break at the end":      {strings.TrimSpace(head + entry), more, ""},
-		"a new certificate authority":   {head + entry, trust.Cluster{Context: "x", Server: "https://STAGE/", UID: "u", CA: "sha256:cd"}, ":4 has this cluster with the certificate authority sha256:ab"},
+		"a comment stays":          {"# ask Kim\n" + head + entry + "# the end\n", more, ""},
+		"no line break at the end": {strings.TrimSpace(head + entry), more, ""},
+		"a new certificate authority": {head + entry, trust.Cluster{Context: "x", Server: "https://STAGE/", UID: "u", CA: "sha256:cd"},
+			":4 has this cluster with the certificate authority sha256:ab"},
 		"a list in one line":            {"apiVersion: reckon/v1\nkind: Trust\nclusters: []\n", more, "add this to it"},
 		"a field that there is not":     {head + strings.Replace(entry, "tier:", "teir:", 1), more, `did you mean "tier"?`},
 		"a tier that there is not":      {head + strings.Replace(entry, "watch", "wach", 1), more, `did you mean "watch"?`},
@@ -305,8 +321,10 @@ func TestTrustingAgainChangesOnlyTheNamedNamespaces(t *testing.T) {
 		after      string // empty if the edit must be refused
 		previous   trust.Tier
 	}{
-		"raise": {entry(`"shop"`, "watch # for now", old), []string{"shop"}, trust.Template, entry(`"shop"`, "template # for now", renewed), trust.Watch},
-		"lower": {entry(`"shop"`, trust.Template, old), []string{"shop"}, trust.Watch, entry(`"shop"`, trust.Watch, renewed), trust.Template},
+		"raise": {entry(`"shop"`, "watch # for now", old), []string{"shop"}, trust.Template,
+			entry(`"shop"`, "template # for now", renewed), trust.Watch},
+		"lower": {entry(`"shop"`, trust.Template, old), []string{"shop"}, trust.Watch, entry(`"shop"`, trust.Watch, renewed),
+			trust.Template},
 		"raise one of two": {
 			entry(`"shop", "cart"`, trust.Watch, old), []string{"shop"}, trust.Status,
 			entry(`"cart"`, trust.Watch, old) + entry(`"shop"`, trust.Status, renewed), trust.Watch,
@@ -330,7 +348,8 @@ func TestTrustingAgainChangesOnlyTheNamedNamespaces(t *testing.T) {
 				t.Fatal(err)
 			}
 			previous, err := trust.Add(file, trust.Cluster{
-				Context: "stage", Server: "https://stage", CA: "sha256:ab", UID: "u", Namespaces: c.namespaces, Tier: c.tier, Expires: renewed,
+				Context: "stage", Server: "https://stage", CA: "sha256:ab", UID: "u", Namespaces: c.namespaces,
+				Tier: c.tier, Expires: renewed,
 			})
 			text, _ := os.ReadFile(file)
 			if (err != nil) != (c.after == "") || string(text) != head+cmp.Or(c.after, c.before) || previous["shop"] != c.previous {
@@ -387,7 +406,8 @@ func FuzzParseSubject(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		s, err := trust.ParseSubject(text)
-		if err == nil && (s.Name == "" || !strings.HasSuffix(text, ":"+s.Name) || (s.Kind == rbacv1.ServiceAccountKind) == (s.Namespace == "")) {
+		if err == nil && (s.Name == "" || !strings.HasSuffix(text, ":"+s.Name) ||
+			(s.Kind == rbacv1.ServiceAccountKind) == (s.Namespace == "")) {
 			t.Errorf("%q: %+v", text, s)
 		}
 	})

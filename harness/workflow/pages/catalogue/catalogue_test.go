@@ -36,16 +36,23 @@ const explained = list + `disagreements:
 func TestLoadValidatesCatalogue(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ from, old, new, want string }{
-		"nothing":                {explained, "", "", ""},
-		"a drill":                {list, "[rollback-versions]", "[rollback-version]", `x.yaml:2: drills[0]: no drill file, shipped drill or scenario "rollback-version"`},
-		"what is covered":        {list, "what: something else", "what: \"\"", "x.yaml:8: situations[1]: what is missing"},
-		"rows or a reason":       {list, "  lacks: no drill does it\n", "", "x.yaml:8: situations[1]: rows or lacks is missing"},
-		"a row":                  {list, "routing=subsets", "routing=subset", `x.yaml:7: situations[0].rows[0]: the drill rollback-versions has no row "rollback-window[routing=subset]", did you mean`},
-		"a row's drill":          {list, `"rollback-versions/`, `"rollback-controls/`, `x.yaml:7: situations[0].rows[0]: "rollback-controls/rollback-window[routing=subsets]": no drill "rollback-controls"`},
-		"a scenario":             {list, "rollback-window: [", "rollback-windows: [", "x.yaml:4: tells.rollback-windows: no drill of the catalogue has the scenario rollback-windows, did you mean"},
-		"an explanation's cause": {explained, "  why: the model counts pods that are ready, the controller those that are available\n", "", "x.yaml:11: disagreements[0]: expected cells, of, why and source"},
-		"an explanation's cell":  {explained, "v1.8.2,", "v1.8.9,", `x.yaml:12: disagreements[0].cells[0]: the drill rollback-versions has no cell "rollback-window[argo-rollouts=v1.8.9,routing=subsets]"`},
-		"an explanation's drill": {explained, "- drill: rollback-versions", "- drill: rollback-controls", `x.yaml:11: disagreements[0]: no drill "rollback-controls"`},
+		"nothing": {explained, "", "", ""},
+		"a drill": {list, "[rollback-versions]", "[rollback-version]",
+			`x.yaml:2: drills[0]: no drill file, shipped drill or scenario "rollback-version"`},
+		"what is covered":  {list, "what: something else", "what: \"\"", "x.yaml:8: situations[1]: what is missing"},
+		"rows or a reason": {list, "  lacks: no drill does it\n", "", "x.yaml:8: situations[1]: rows or lacks is missing"},
+		"a row": {list, "routing=subsets", "routing=subset",
+			`x.yaml:7: situations[0].rows[0]: the drill rollback-versions has no row "rollback-window[routing=subset]", did you mean`},
+		"a row's drill": {list, `"rollback-versions/`, `"rollback-controls/`,
+			`x.yaml:7: situations[0].rows[0]: "rollback-controls/rollback-window[routing=subsets]": no drill "rollback-controls"`},
+		"a scenario": {list, "rollback-window: [", "rollback-windows: [",
+			"x.yaml:4: tells.rollback-windows: no drill of the catalogue has the scenario rollback-windows, did you mean"},
+		"an explanation's cause": {explained, "  why: the model counts pods that are ready, the controller those that are available\n",
+			"", "x.yaml:11: disagreements[0]: expected cells, of, why and source"},
+		"an explanation's cell": {explained, "v1.8.2,", "v1.8.9,",
+			`x.yaml:12: disagreements[0].cells[0]: the drill rollback-versions has no cell "rollback-window[argo-rollouts=v1.8.9,routing=subsets]"`},
+		"an explanation's drill": {explained, "- drill: rollback-versions", "- drill: rollback-controls",
+			`x.yaml:11: disagreements[0]: no drill "rollback-controls"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -112,9 +119,11 @@ func TestWriteShowsOnlyMatchingRecordings(t *testing.T) {
 			"| routing=subsets | v1.7.2, v1.8.3 | " + one + "; not run |\n|  | v1.8.2, v1.9.2, v1.10.1 | " + two + "; not run |\n",
 			"10 cells in 2 rows, 1 of them with versions that differ. Recorded: 0; as predicted: 0; otherwise: 0.",
 			"Nowhere: every committed recording is as predicted.",
-			"| a rollback in its window | [rollback-window](#rollback-window): routing=subsets |  |\n", "| something else | none | no drill does it |\n",
+			"| a rollback in its window | [rollback-window](#rollback-window): routing=subsets |  |\n",
+			"| something else | none | no drill does it |\n",
 		}},
-		"a recording of another version": {list, recorded(t, func(v *judge.Verdict) { v.Components[0].Version = "v1.8.3" }), []string{"Recorded: 0;"}},
+		"a recording of another version": {list, recorded(t, func(v *judge.Verdict) { v.Components[0].Version = "v1.8.3" }),
+			[]string{"Recorded: 0;"}},
 		"a recording": {list, recorded(t, asPredicted), []string{
 			"|  | v1.8.2 | " + two + " |\n|  | v1.9.2, v1.10.1 | " + two + "; not run |\n", "Recorded: 1; as predicted: 1; otherwise: 0.",
 		}},
@@ -124,7 +133,8 @@ func TestWriteShowsOnlyMatchingRecordings(t *testing.T) {
 			"Recorded: 1; as predicted: 0; otherwise: 1.",
 			"| rollback-window[argo-rollouts=v1.8.2,routing=subsets] of rollback-versions | exposure | the model counts pods that are ready, the controller those that are available | `rollout/trafficrouting.go:217 (v1.8.2)` |\n",
 		}},
-		"one of two runs that broke": {explained, append(recorded(t, asPredicted), recorded(t, broken)...), []string{"exposure [not as predicted]"}},
+		"one of two runs that broke": {explained, append(recorded(t, asPredicted), recorded(t, broken)...),
+			[]string{"exposure [not as predicted]"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -149,15 +159,22 @@ func TestExplanationsMustMatchMismatches(t *testing.T) {
 		recorded []trackrecord.Baseline
 		want     string
 	}{
-		"a claim that broke":                     {list, recorded(t, broken), cell + `: exposure was predicted as "100, first at 2 available" and observed as "100, first at 1 | 2": disagreements has no explanation of it`},
-		"a claim that nobody can tell":           {list, recorded(t, func(v *judge.Verdict) { v.Claims[0].Status = judge.Inconclusive }), cell + ": weights was predicted"},
-		"a guard that broke by more":             {list, recorded(t, worst(11, judge.Broken)), cell + `: overload was predicted as "worst 10" and observed as "worst 11"`},
-		"a guard that held against expectation":  {list, recorded(t, worst(1, judge.Held)), cell + ": overload was predicted"},
-		"a run that proves nothing":              {list, recorded(t, func(v *judge.Verdict) { v.Outcome = judge.Invalid }), cell + ": outcome was predicted"},
-		"an explanation of another claim":        {strings.Replace(explained, "[exposure]", "[weights]", 1), recorded(t, broken), cell + ": exposure was predicted"},
-		"an explanation of what agrees":          {explained, recorded(t, asPredicted), "disagreements explains exposure of " + cell + ", where no recording differs from its prediction"},
-		"an explanation of what was not run":     {explained, nil, "disagreements explains exposure of " + cell},
-		"a claim that tells most and is not one": {strings.Replace(list, "[weights, exposure]", "[weights, exposition]", 1), nil, `tells: rollback-window makes no claim "exposition", did you mean "exposure"?`},
+		"a claim that broke": {list, recorded(t, broken),
+			cell + `: exposure was predicted as "100, first at 2 available" and observed as "100, first at 1 | 2": disagreements has no explanation of it`},
+		"a claim that nobody can tell": {list, recorded(t, func(v *judge.Verdict) { v.Claims[0].Status = judge.Inconclusive }),
+			cell + ": weights was predicted"},
+		"a guard that broke by more": {list, recorded(t, worst(11, judge.Broken)),
+			cell + `: overload was predicted as "worst 10" and observed as "worst 11"`},
+		"a guard that held against expectation": {list, recorded(t, worst(1, judge.Held)), cell + ": overload was predicted"},
+		"a run that proves nothing": {list, recorded(t, func(v *judge.Verdict) { v.Outcome = judge.Invalid }),
+			cell + ": outcome was predicted"},
+		"an explanation of another claim": {strings.Replace(explained, "[exposure]", "[weights]", 1),
+			recorded(t, broken), cell + ": exposure was predicted"},
+		"an explanation of what agrees": {explained, recorded(t, asPredicted),
+			"disagreements explains exposure of " + cell + ", where no recording differs from its prediction"},
+		"an explanation of what was not run": {explained, nil, "disagreements explains exposure of " + cell},
+		"a claim that tells most and is not one": {strings.Replace(list, "[weights, exposure]", "[weights, exposition]", 1),
+			nil, `tells: rollback-window makes no claim "exposition", did you mean "exposure"?`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -113,7 +113,9 @@ func (p page) checkExplanations() error {
 				for _, id := range s.differs() {
 					name := t.drill + "/" + s.cell.Name + "/" + id
 					if !explained[name] {
-						errs = append(errs, fmt.Errorf("%s of %s: %s was predicted as %q and observed as %q: disagreements has no explanation of it", s.cell.Name, t.drill, id, s.predicted(id), s.observed(id)))
+						errs = append(errs,
+							fmt.Errorf("%s of %s: %s was predicted as %q and observed as %q: disagreements has no explanation of it",
+								s.cell.Name, t.drill, id, s.predicted(id), s.observed(id)))
 					}
 					delete(explained, name)
 				}
@@ -124,7 +126,9 @@ func (p page) checkExplanations() error {
 		for _, cell := range e.Cells {
 			for _, id := range e.IDs {
 				if explained[e.Drill+"/"+cell+"/"+id] {
-					errs = append(errs, fmt.Errorf("disagreements explains %s of %s of %s, where no recording differs from its prediction", id, cell, e.Drill))
+					errs = append(errs,
+						fmt.Errorf("disagreements explains %s of %s of %s, where no recording differs from its prediction",
+							id, cell, e.Drill))
 				}
 			}
 		}
@@ -150,7 +154,8 @@ func (p page) summary(b *strings.Builder) {
 			}
 		}
 	}
-	fmt.Fprintf(b, "%d cells in %d rows, %d of them with versions that differ. Recorded: %d; as predicted: %d; otherwise: %d.\n\n", cells, rows, apart, run, run-differ, differ)
+	fmt.Fprintf(b, "%d cells in %d rows, %d of them with versions that differ. Recorded: %d; as predicted: %d; otherwise: %d.\n\n",
+		cells, rows, apart, run, run-differ, differ)
 }
 
 func (p page) differ(l rowResults) bool {
@@ -268,7 +273,8 @@ func (p page) differences(b *strings.Builder) {
 	trackrecord.WriteRow(b, "Cells", "Of", "Why", "Source")
 	trackrecord.WriteHeaderRule(b, 4)
 	for _, e := range p.Disagreements {
-		trackrecord.WriteRow(b, trackrecord.EscapeCell(strings.Join(e.Cells, "; ")+" of "+e.Drill), trackrecord.EscapeCell(strings.Join(e.IDs, ", ")),
+		trackrecord.WriteRow(b, trackrecord.EscapeCell(strings.Join(e.Cells, "; ")+" of "+e.Drill),
+			trackrecord.EscapeCell(strings.Join(e.IDs, ", ")),
 			trackrecord.EscapeCell(e.Why), "`"+trackrecord.EscapeCell(e.Source)+"`")
 	}
 }
@@ -282,7 +288,8 @@ func (p page) coverage(b *strings.Builder) {
 	trackrecord.WriteRow(b, "Situation", "Cells", "Not covered")
 	trackrecord.WriteHeaderRule(b, 3)
 	for _, s := range p.Cases {
-		trackrecord.WriteRow(b, trackrecord.EscapeCell(s.What), cmp.Or(listByScenario(s.Rows), "none"), trackrecord.EscapeCell(s.NotCovered))
+		trackrecord.WriteRow(b, trackrecord.EscapeCell(s.What), cmp.Or(listByScenario(s.Rows), "none"),
+			trackrecord.EscapeCell(s.NotCovered))
 	}
 }
 

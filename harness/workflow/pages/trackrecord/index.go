@@ -30,11 +30,14 @@ const indexTail = `
 - A run of each cell that a page tells of or a test reads. The [catalogue](../catalogue.md) and the [track record](../track-record.md) are made of
   verdicts, gates and bisections of recordings.
 - Recordings are for ever: every later version opens and judges them. Tests judge a fourth of them, ` + "`make test-wide`" + ` all.
-- ` + "`make baselines`" + ` runs the drills again, on a machine that does nothing else; ` + "`make baselines-rollouts`" + ` and others do a part. A run that
+- ` + "`make baselines`" + ` runs the drills again, on a machine that does nothing else; ` + "`make baselines-rollouts`" +
+	` and others do a part. A run that
   has the same cell, controller version, predictions and results as the committed one does not replace it. So most recordings are
   from Kubernetes v1.37.2, although the drills run on the default version.
-- One drill: ` + "`reckon run DRILL --results bin/baselines`" + `, then ` + "`go run ./results/renew bin/baselines`" + ` and ` + "`make track-record`" + `.
-- After a change of a model: ` + "`go test ./scenarios -run TestBaselines -update`" + ` writes the verdicts anew, and their diff says what changed.
+- One drill: ` + "`reckon run DRILL --results bin/baselines`" + `, then ` + "`go run ./results/renew bin/baselines`" +
+	` and ` + "`make track-record`" + `.
+- After a change of a model: ` + "`go test ./scenarios -run TestBaselines -update`" +
+	` writes the verdicts anew, and their diff says what changed.
 - A recording whose drill or cell is gone is to be deleted: a test names it.
 `
 

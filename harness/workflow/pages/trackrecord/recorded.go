@@ -34,7 +34,8 @@ func sameVersions(c plan.Cell, v judge.Verdict) bool {
 		if component.Name == scenario.Kubernetes && !c.TestsKubernetesVersion() {
 			continue
 		}
-		if want, ok := c.Versions[component.Name]; ok && want != component.Version && !slices.Contains(c.UpgradeVersions[component.Name], component.Version) {
+		if want, ok := c.Versions[component.Name]; ok && want != component.Version &&
+			!slices.Contains(c.UpgradeVersions[component.Name], component.Version) {
 			return false
 		}
 	}
@@ -48,13 +49,15 @@ func PredictedVerdict(c plan.Cell) (judge.Verdict, error) {
 	if err != nil {
 		return judge.Verdict{}, err
 	}
-	p, err := s.Predict(scenario.Input{Params: params, Versions: plan.ModelVersions(c.Versions), Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: c.Guards})
+	p, err := s.Predict(scenario.Input{Params: params, Versions: plan.ModelVersions(c.Versions),
+		Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: c.Guards})
 	if err != nil {
 		return judge.Verdict{}, err
 	}
 	v := judge.Verdict{Drill: c.Drill, Cell: c.Name, Scenario: c.Scenario, Model: p.Model}
 	for _, claim := range p.Claims {
-		v.Claims = append(v.Claims, judge.ClaimResult{ID: claim.ID, Sentence: claim.Sentence, Basis: claim.Basis, Predicted: claim.Check.Predicted()})
+		v.Claims = append(v.Claims,
+			judge.ClaimResult{ID: claim.ID, Sentence: claim.Sentence, Basis: claim.Basis, Predicted: claim.Check.Predicted()})
 	}
 	for _, guard := range p.Guards {
 		v.Guards = append(v.Guards, judge.GuardResult{ID: guard.ID, Sentence: guard.Sentence, Limit: guard.Limit, Expected: guard.Expected})

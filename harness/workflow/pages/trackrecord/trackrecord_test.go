@@ -35,9 +35,11 @@ func TestLoadValidatesIssues(t *testing.T) {
 		"no good versions": {strings.Replace(issue, "  good: none\n", "", 1), "x.yaml:2: issues[0]: good is missing"},
 		"a cell that is not": {strings.Replace(runs, "v1.8.2", "v1.8.9", 1),
 			"x.yaml:7: issues[0].runs[0]: the drill rollback-versions has no cell rollback-window[argo-rollouts=v1.8.9,routing=services]"},
-		"a drill that is not":   {strings.Replace(runs, "rollback-versions", "rollback-version", 1), `x.yaml:7: issues[0].runs[0]: no drill file, shipped drill or scenario "rollback-version", did you mean "rollback-versions"?`},
+		"a drill that is not": {strings.Replace(runs, "rollback-versions", "rollback-version", 1),
+			`x.yaml:7: issues[0].runs[0]: no drill file, shipped drill or scenario "rollback-version", did you mean "rollback-versions"?`},
 		"nothing that is shown": {strings.Replace(runs, "[exposure, overload]", "[]", 1), "x.yaml:7: issues[0].runs[0]: shows is missing"},
-		"an unknown field":      {strings.Replace(runs, "shows:", "show:", 1), `x.yaml:9: issues[0].runs[0].show: unknown field, did you mean "shows"?`},
+		"an unknown field": {strings.Replace(runs, "shows:", "show:", 1),
+			`x.yaml:9: issues[0].runs[0].show: unknown field, did you mean "shows"?`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -53,8 +55,10 @@ func TestLoadValidatesIssues(t *testing.T) {
 func recorded(version string, repetition int) trackrecord.Baseline {
 	expected, worst := 20.0, 19.0
 	return trackrecord.Baseline{Dir: fmt.Sprintf("baselines/run-%d", repetition), Verdict: judge.Verdict{
-		Drill: "rollback-versions", Cell: "rollback-window[argo-rollouts=v1.8.2,routing=services]", Scenario: "rollback-window", Repetition: repetition,
-		Claims:     []judge.ClaimResult{{ID: "exposure", Predicted: "100, first at 1 available", Observed: "100, first at 2 | 3", Status: judge.Broken}},
+		Drill: "rollback-versions", Cell: "rollback-window[argo-rollouts=v1.8.2,routing=services]",
+		Scenario: "rollback-window", Repetition: repetition,
+		Claims: []judge.ClaimResult{{ID: "exposure", Predicted: "100, first at 1 available",
+			Observed: "100, first at 2 | 3", Status: judge.Broken}},
 		Guards:     []judge.GuardResult{{ID: "overload", Limit: 1.5, Expected: &expected, Worst: &worst, AboveSec: 12.5, Status: judge.Broken}},
 		Components: []recording.Component{{Name: "argo-rollouts", Version: version}},
 	}}
@@ -68,14 +72,18 @@ func TestWriteShowsOnlyMatchingRecordings(t *testing.T) {
 		recorded []trackrecord.Baseline
 		want     string
 	}{
-		"the list":                       {issue, nil, "| [argoproj/argo-rollouts#3941](#argoprojargo-rollouts3941) | all traffic to one pod |\n"},
-		"no drill":                       {issue, []trackrecord.Baseline{recorded("v1.8.2", 1)}, "): all traffic to one pod.\n\n- Bad: v1 | v2.\n- Good: none.\n\nNo drill shows it yet.\n"},
-		"no recording":                   {runs, nil, cell + "not run; exposure predicted 100, first at 1 available; overload predicted 20 |\n\n```sh\nreckon run "},
+		"the list": {issue, nil, "| [argoproj/argo-rollouts#3941](#argoprojargo-rollouts3941) | all traffic to one pod |\n"},
+		"no drill": {issue, []trackrecord.Baseline{recorded("v1.8.2", 1)},
+			"): all traffic to one pod.\n\n- Bad: v1 | v2.\n- Good: none.\n\nNo drill shows it yet.\n"},
+		"no recording": {runs, nil,
+			cell + "not run; exposure predicted 100, first at 1 available; overload predicted 20 |\n\n```sh\nreckon run "},
 		"a recording of another version": {runs, []trackrecord.Baseline{recorded("v1.8.3", 1)}, "| not run; "},
 		"a recording": {runs, []trackrecord.Baseline{recorded("v1.8.2", 1)},
 			cell + "exposure 100, first at 2 \\| 3 **BROKEN** (predicted 100, first at 1 available); overload 19, above 1.5 for 12.5 s (predicted 20); [recorded](baselines/run-1) |\n"},
-		"a source that says otherwise": {strings.Replace(runs, "  runs:", "  source: a.go:7\n  runs:", 1), nil, "- Good: none.\n- The source says: a.go:7.\n"},
-		"several recordings":           {runs, []trackrecord.Baseline{recorded("v1.8.2", 2), recorded("v1.8.2", 1)}, "; [recorded](baselines/run-1), first of 2 |\n"},
+		"a source that says otherwise": {strings.Replace(runs, "  runs:", "  source: a.go:7\n  runs:", 1),
+			nil, "- Good: none.\n- The source says: a.go:7.\n"},
+		"several recordings": {runs, []trackrecord.Baseline{recorded("v1.8.2", 2), recorded("v1.8.2", 1)},
+			"; [recorded](baselines/run-1), first of 2 |\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -101,7 +109,8 @@ func TestUnknownClaimIsAnError(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, runs := range [][]trackrecord.Baseline{nil, {recorded("v1.8.2", 1)}} {
-		if err := trackrecord.Write(&bytes.Buffer{}, issues, runs); err == nil || !strings.Contains(err.Error(), `has no claim or guard "exposition"`) {
+		if err := trackrecord.Write(&bytes.Buffer{}, issues, runs); err == nil ||
+			!strings.Contains(err.Error(), `has no claim or guard "exposition"`) {
 			t.Errorf("%d recordings: %v", len(runs), err)
 		}
 	}
