@@ -1,4 +1,4 @@
-// Package suggest produces "did you mean" hints for mistyped names.
+// Package suggest produces "did you mean" hints and short lists of names for messages.
 package suggest
 
 import (
@@ -47,4 +47,12 @@ func distance(a, b string) int {
 		}
 	}
 	return row[len(b)]
+}
+
+// List joins the first limit names and counts the rest, as in "a, b and 3 more".
+func List(names []string, limit int) string {
+	if len(names) > limit {
+		return strings.Join(names[:limit], ", ") + fmt.Sprintf(" and %d more", len(names)-limit)
+	}
+	return strings.Join(names, ", ")
 }

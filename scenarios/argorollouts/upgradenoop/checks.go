@@ -8,17 +8,8 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
-
-// maxListedNames limits how many Rollouts a message names.
-const maxListedNames = 10
-
-func abbreviateList(names []string) string {
-	if len(names) > maxListedNames {
-		return strings.Join(names[:maxListedNames], ", ") + fmt.Sprintf(" and %d more", len(names)-maxListedNames)
-	}
-	return strings.Join(names, ", ")
-}
 
 // tally combines per-Rollout results into one finding. A broken result takes precedence over an
 // inconclusive one.
@@ -33,9 +24,9 @@ func (t *tally) finding(total int) judge.Finding {
 		Samples: t.held + len(t.broken), Objects: t.refs}
 	switch {
 	case len(t.broken) > 0:
-		f.Status, f.Why = judge.Broken, abbreviateList(t.broken)
+		f.Status, f.Why = judge.Broken, bulkapply.ListNames(t.broken)
 	case len(t.unclear) > 0:
-		f.Status, f.Why = judge.Inconclusive, abbreviateList(t.unclear)
+		f.Status, f.Why = judge.Inconclusive, bulkapply.ListNames(t.unclear)
 	case total == 0:
 		return judge.Inconclusivef("there is no Rollout")
 	}
@@ -53,48 +44,14 @@ func describeLossyGap(set *series.Set, in series.Interval) string {
 	return ""
 }
 
-// loadedCheck checks that every manifest was parsed and accepted by the API server.
-type loadedCheck struct{ *predictor }
-
-func (c loadedCheck) Predicted() string {
-	n := len(c.Inventory.Problems)
-	for _, m := range c.Inventory.Members {
+func (i *Inventory) loadedCheck() bulkapply.LoadedCheck {
+	c := bulkapply.LoadedCheck{Problems: i.Problems, Objects: len(i.Members), Detailed: true}
+	for _, m := range i.Members {
 		if m.Rejected {
-			n++
+			c.Invalid++
 		}
 	}
-	if n > 0 {
-		return fmt.Sprintf("all but %d", n)
-	}
-	return "everything"
-}
-func (loadedCheck) Series() []string { return []string{seriesRejected} }
-
-func (c loadedCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.Resolve(series.Window{From: stepDeploy, To: stepDeploy})
-	if !ok {
-		return judge.Inconclusivef("the script did not reach the end of %q", stepDeploy), nil
-	}
-	rejected, err := set.Get(seriesRejected)
-	if err != nil {
-		return judge.Finding{}, err
-	}
-	var texts []string
-	for _, p := range c.Inventory.Problems {
-		texts = append(texts, p.String())
-	}
-	for _, p := range rejected.Changes(in) {
-		texts = append(texts, p.Value.Text)
-	}
-	if len(texts) == 0 {
-		return judge.Finding{Status: judge.Held, Observed: "everything", Samples: len(c.Inventory.Members)}, nil
-	}
-	f := judge.Inconclusivef("%s", abbreviateList(texts))
-	f.Observed, f.Detail = fmt.Sprintf("%d problems", len(texts)), &judge.Table{Title: "Problems of the fleet", Head: []string{"what"}}
-	for _, text := range texts {
-		f.Detail.Rows = append(f.Detail.Rows, []string{text})
-	}
-	return f, nil
+	return c
 }
 
 // idleCheck checks that each Rollout is in its expected phase when the old controller stops.
@@ -147,14 +104,14 @@ func (c crdAcceptanceCheck) Predicted() string {
 	}
 	return "all"
 }
-func (crdAcceptanceCheck) Series() []string { return []string{seriesRejected} }
+func (crdAcceptanceCheck) Series() []string { return []string{bulkapply.SeriesRejected} }
 
 func (c crdAcceptanceCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.Resolve(series.Window{From: c.step(stepCRDs), To: c.step(stepAccept)})
 	if !ok {
 		return judge.Inconclusivef("the script did not reach the end of %q", c.step(stepAccept)), nil
 	}
-	s, err := set.Get(seriesRejected)
+	s, err := set.Get(bulkapply.SeriesRejected)
 	if err != nil {
 		return judge.Finding{}, err
 	}
@@ -166,7 +123,7 @@ func (c crdAcceptanceCheck) Eval(set *series.Set) (judge.Finding, error) {
 		return judge.Finding{Status: judge.Held, Observed: "all", Samples: 1}, nil
 	}
 	return judge.Finding{Status: judge.Broken, Observed: fmt.Sprintf("%d rejected", len(lines)),
-		Why: abbreviateList(lines), Samples: len(lines)}, nil
+		Why: bulkapply.ListNames(lines), Samples: len(lines)}, nil
 }
 
 // effectCheck checks that an upgrade has the predicted effect on each of the given Rollouts.
@@ -213,17 +170,8 @@ func summarizePredictions(of []rolloutPrediction, upgradeIndex int) string {
 }
 
 func formatCounts(n map[string]int) string {
-	var out []string
-	for _, what := range []string{
-		string(rollouts.Untouched), string(rollouts.Rewritten), string(rollouts.Restarted), string(rollouts.Redeployed),
-		string(rollouts.Reverted),
-		string(rollouts.Degraded), string(rollouts.Recovered), unexpectedEffect, untested,
-	} {
-		if n[what] > 0 {
-			out = append(out, fmt.Sprintf("%d %s", n[what], what))
-		}
-	}
-	return strings.Join(out, ", ")
+	return bulkapply.FormatCounts(n, rollouts.Untouched, rollouts.Rewritten, rollouts.Restarted, rollouts.Redeployed,
+		rollouts.Reverted, rollouts.Degraded, rollouts.Recovered, unexpectedEffect, untested)
 }
 
 func (c effectCheck) Eval(set *series.Set) (judge.Finding, error) {

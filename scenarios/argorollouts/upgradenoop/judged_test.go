@@ -16,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
 // syntheticRecording records one upgrade with three Rollouts, each with one ReplicaSet and one pod.
@@ -103,7 +104,7 @@ func verdict(t *testing.T, e events) judge.Verdict {
 		e.redo = redeployed
 	}
 	tp := &syntheticRecording{}
-	tp.step(stepDeploy, "", func(tp *syntheticRecording) {
+	tp.step(bulkapply.StepDeploy, "", func(tp *syntheticRecording) {
 		for _, name := range []string{"calm", "other", "redone"} {
 			tp.rollout(name, "a", 2, 2)
 			tp.set(name, "a")

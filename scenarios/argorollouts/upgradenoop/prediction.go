@@ -2,7 +2,6 @@ package upgradenoop
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
 // IDs and descriptions of the scenario's guards.
@@ -35,7 +35,7 @@ const maxIndividualClaims = 100
 func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := *in.Params.(*Params)
 	if p.Inventory == nil && p.ManifestPath != "" {
-		return judge.Prediction{}, errors.New("the parameters do not say what the fleet has: plan the run again")
+		return judge.Prediction{}, bulkapply.ErrNoInventory
 	}
 	if p.Inventory == nil {
 		if err := (Scenario{}).Load(&p, noDirectory); err != nil {
@@ -115,7 +115,7 @@ func (k *predictor) notes() []string {
 			names = append(names, fmt.Sprintf("%s (%s)", c.Key(), c.effects[i].Effect))
 		}
 		out = append(out, strings.TrimSuffix(fmt.Sprintf("%s: %d of %d Rollouts, %s", l.step("touched by"),
-			len(names), len(k.predictions), abbreviateList(names)), ", "))
+			len(names), len(k.predictions), bulkapply.ListNames(names)), ", "))
 	}
 	if n := len(k.untested()); n > 0 {
 		out = append(out, fmt.Sprintf("not tested: %d of %d Rollouts", n, len(k.predictions)))
@@ -128,7 +128,7 @@ func (k *predictor) notes() []string {
 	}
 	if len(promoted) > 0 {
 		out = append(out, "promoted in spite of paused=true, as nothing stops their updates without end, or an analysis or a long pause comes before: "+
-			abbreviateList(promoted))
+			bulkapply.ListNames(promoted))
 	}
 	if n := len(k.Inventory.Unknown); n > 0 {
 		out = append(out, fmt.Sprintf("%d documents are of kinds that are not loaded, the first is %s", n, k.Inventory.Unknown[0]))
@@ -165,7 +165,7 @@ func (k *predictor) affected(upgradeIndex int) []rolloutPrediction {
 
 func (k *predictor) claims() []judge.Claim {
 	out := []judge.Claim{
-		claim("loaded", "every document of the fleet was read, and taken by the API server", loadedCheck{k},
+		claim("loaded", "every document of the fleet was read, and taken by the API server", k.Inventory.loadedCheck(),
 			"formula: the list of problems is empty"),
 		claim("calm", "the fleet lies still under the first version", idleCheck{k},
 			"formula: every Rollout is Healthy, or Paused where it is to be, before the version is changed"),

@@ -3,7 +3,6 @@ package upgradenoop
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -23,7 +22,6 @@ import (
 // Names of the script steps, which claims use as time windows. The steps of an upgrade are followed
 // by the release; see upgrade.step.
 const (
-	stepDeploy  = "deploy the fleet"
 	stepUpdate  = "update the fleet"
 	stepPrepare = "change what others would change"
 	stepIdle    = "calm"
@@ -61,24 +59,19 @@ type upgradeScript struct {
 func (Scenario) Script(ctx context.Context, params any, st *driver.Driver) error {
 	p := params.(*Params)
 	if p.Inventory == nil {
-		return errors.New("the parameters do not say what the fleet has: plan the run again")
+		return bulkapply.ErrNoInventory
 	}
 	f, err := p.read()
 	if err != nil {
 		return err
 	}
 	if f.Digest != p.Inventory.Digest {
-		return fmt.Errorf("the manifests below %s are not those that the run was planned for: plan it again", p.ManifestPath)
+		return bulkapply.ManifestsChangedError(p.ManifestPath)
 	}
 	last := p.upgradeSequence()[len(p.upgradeSequence())-1].to
 	s := &upgradeScript{Params: p, st: st, manifests: f, members: p.Inventory.Members,
 		commands: argorollouts.NewCommands(st.Client, scenario.ModelVersion(last))}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	bound := bulkapply.BindPods(ctx, st)
-	err = s.run(ctx)
-	cancel()
-	return errors.Join(err, <-bound)
+	return bulkapply.WithPodBinding(ctx, st, s.run)
 }
 
 func (s *upgradeScript) run(ctx context.Context) error {
@@ -103,7 +96,7 @@ func (s *upgradeScript) setUp(ctx context.Context) error {
 	for _, act := range []struct {
 		step string
 		do   func(context.Context) error
-	}{{stepDeploy, s.deploy}, {stepUpdate, s.update}, {stepPrepare, s.prepare}, {stepIdle, s.waitUntilIdle}} {
+	}{{bulkapply.StepDeploy, s.deploy}, {stepUpdate, s.update}, {stepPrepare, s.prepare}, {stepIdle, s.waitUntilIdle}} {
 		if err := s.step(ctx, act.step, act.do); err != nil {
 			return err
 		}

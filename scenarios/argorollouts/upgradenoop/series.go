@@ -28,9 +28,8 @@ const (
 	seriesRoutes     = "routes"
 	seriesSubsets    = "subsets"
 	seriesRuns       = "analysis run"
-	// seriesRejected and seriesLost hold the lines that the script logs.
-	seriesRejected = "rejected"
-	seriesLost     = "lost"
+	// seriesLost holds the lines that the script logs.
+	seriesLost = "lost"
 	// seriesDisturbed and seriesLostSum are computed from the other series.
 	seriesDisturbed = "rollouts disturbed"
 	seriesLostSum   = "fields lost"
@@ -98,7 +97,7 @@ func definitions() []series.Definition {
 		route(seriesSelector, "services", func(v *series.View) string { return string(v.Spec.Selector) }),
 		route(seriesRoutes, "virtualservices.networking.istio.io", routes),
 		route(seriesSubsets, "destinationrules.networking.istio.io", subsets),
-		{Name: seriesRejected, Log: &series.FromLog{Component: bulkapply.RejectionLogName, Match: everything}},
+		bulkapply.Rejections,
 		{Name: seriesLost, Log: &series.FromLog{Component: logLost, Match: everything}},
 		{Name: seriesDisturbed, Unit: "Rollouts", Doc: disturbedDescription, Sample: &series.FromSample{Series: seriesDisturbed}},
 		{Name: seriesLostSum, Unit: "fields", Doc: lostFieldsDescription, Sample: &series.FromSample{Series: seriesLostSum}},

@@ -2,12 +2,12 @@ package kubernetesupgrade
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/k8supgrade"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
 // Results for an object in addition to the model's effects: it differed from the prediction, or was
@@ -16,50 +16,6 @@ const (
 	effectUnexpected = "otherwise"
 	effectUnknown    = "not told"
 )
-
-// maxNamesListed limits how many objects a message names.
-const maxNamesListed = 10
-
-func formatNames(names []string) string {
-	if len(names) > maxNamesListed {
-		return strings.Join(names[:maxNamesListed], ", ") + fmt.Sprintf(" and %d more", len(names)-maxNamesListed)
-	}
-	return strings.Join(names, ", ")
-}
-
-// loadedCheck checks that every manifest was read and that the API server accepted every object.
-type loadedCheck struct{ claimBuilder }
-
-func (c loadedCheck) Predicted() string {
-	if n := len(c.Inventory.Problems); n > 0 {
-		return fmt.Sprintf("all but %d", n)
-	}
-	return "everything"
-}
-
-func (loadedCheck) Series() []string { return []string{seriesRejected} }
-
-func (c loadedCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.Resolve(series.Window{From: stepDeploy, To: stepDeploy})
-	if !ok {
-		return judge.Inconclusivef("the script did not reach the end of %q", stepDeploy), nil
-	}
-	rejected, err := set.Get(seriesRejected)
-	if err != nil {
-		return judge.Finding{}, err
-	}
-	var texts []string
-	for _, p := range c.Inventory.Problems {
-		texts = append(texts, p.String())
-	}
-	for _, p := range rejected.Changes(in) {
-		texts = append(texts, p.Value.Text)
-	}
-	if len(texts) > 0 {
-		return judge.Inconclusivef("%s", formatNames(texts)), nil
-	}
-	return judge.Finding{Status: judge.Held, Observed: "everything", Samples: len(c.Inventory.Objects)}, nil
-}
 
 // effectsCheck checks that a component upgrade had the predicted effect on each of some objects.
 type effectsCheck struct {
@@ -125,9 +81,9 @@ func (c effectsCheck) Eval(set *series.Set) (judge.Finding, error) {
 	detail.Title = fmt.Sprintf("%s: %s", c.step("under"), f.Observed)
 	switch {
 	case len(broken) > 0:
-		f.Status, f.Why = judge.Broken, formatNames(broken)
+		f.Status, f.Why = judge.Broken, bulkapply.ListNames(broken)
 	case len(missing) > 0:
-		f.Status, f.Why = judge.Inconclusive, formatNames(missing)
+		f.Status, f.Why = judge.Inconclusive, bulkapply.ListNames(missing)
 	}
 	return f, nil
 }

@@ -3,7 +3,6 @@ package kubernetesupgrade
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -20,7 +19,6 @@ const (
 	seriesPod       = "pod"
 	seriesSet       = "replicaset"
 	seriesRevision  = "revision"
-	seriesRejected  = "rejected"
 	seriesDisturbed = "pods replaced"
 )
 
@@ -30,8 +28,6 @@ func watchedResources() []string {
 	return []string{"pods", "controllerrevisions.apps", "deployments.apps", "replicasets.apps", "statefulsets.apps",
 		"daemonsets.apps", "jobs.batch", "cronjobs.batch"}
 }
-
-var everything = regexp.MustCompile(`^(.*)$`)
 
 func definitions() []series.Definition {
 	gone := series.Text("")
@@ -48,7 +44,7 @@ func definitions() []series.Definition {
 	}
 	out := []series.Definition{
 		owned(seriesPod, "pods"), owned(seriesSet, "replicasets.apps"), owned(seriesRevision, "controllerrevisions.apps"),
-		{Name: seriesRejected, Log: &series.FromLog{Component: bulkapply.RejectionLogName, Match: everything}},
+		bulkapply.Rejections,
 		{Name: seriesDisturbed, Unit: "pods", Doc: guardSentence, Sample: &series.FromSample{Series: seriesDisturbed}},
 	}
 	for _, kind := range slices.Sorted(maps.Keys(resourceByKind)) {

@@ -1,10 +1,8 @@
 package kubernetesupgrade
 
 import (
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"reckon.dev/reckon/harness/infra/cluster"
@@ -12,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/model/k8supgrade"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
 // GuardDisturbed names the guard on pods that are deleted only because of the upgrade.
@@ -30,7 +29,7 @@ type claimBuilder struct {
 func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := *in.Params.(*Params)
 	if p.Inventory == nil && p.Manifests != "" {
-		return judge.Prediction{}, errors.New("the parameters do not say what the fleet has: plan the run again")
+		return judge.Prediction{}, bulkapply.ErrNoInventory
 	}
 	if p.Inventory == nil {
 		p.Inventory = inventory(generateWorkloads(p.Copies))
@@ -63,7 +62,8 @@ func (k claimBuilder) window() series.Window {
 func (k claimBuilder) claims() []judge.Claim {
 	out := []judge.Claim{{
 		ID: "loaded", Sentence: "every object of the fleet was read, and taken by the API server",
-		Basis: []string{"formula: the list of problems is empty"}, Check: loadedCheck{k},
+		Basis: []string{"formula: the list of problems is empty"},
+		Check: bulkapply.LoadedCheck{Problems: k.Inventory.Problems, Objects: len(k.Inventory.Objects)},
 	}}
 	for _, c := range k.changes {
 		program := "cmd/" + c.component + " (" + scenario.ModelVersion(c.to) + ")"
@@ -166,12 +166,5 @@ func (k claimBuilder) notes() []string {
 
 // formatCounts returns a summary such as "4 untouched, 3 restarted".
 func formatCounts(n map[string]int) string {
-	var out []string
-	for _, what := range []string{string(k8supgrade.Untouched), string(k8supgrade.Revised), string(k8supgrade.Restarted),
-		effectUnexpected, effectUnknown} {
-		if n[what] > 0 {
-			out = append(out, fmt.Sprintf("%d %s", n[what], what))
-		}
-	}
-	return strings.Join(out, ", ")
+	return bulkapply.FormatCounts(n, k8supgrade.Untouched, k8supgrade.Revised, k8supgrade.Restarted, effectUnexpected, effectUnknown)
 }

@@ -3,7 +3,6 @@ package kubernetesupgrade
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"time"
 
@@ -16,7 +15,6 @@ import (
 // Names of script steps, which claims use as time windows. The steps of an upgrade are followed by
 // the component and its version.
 const (
-	stepDeploy = "deploy the fleet"
 	stepSettle = "calm"
 	stepStart  = "start"
 	stepWatch  = "watch"
@@ -51,25 +49,22 @@ func (c componentUpgrade) step(what string) string {
 func (Scenario) Script(ctx context.Context, params any, st *driver.Driver) error {
 	p := params.(*Params)
 	if p.Inventory == nil {
-		return errors.New("the parameters do not say what the fleet has: plan the run again")
+		return bulkapply.ErrNoInventory
 	}
 	f, err := p.read()
 	if err != nil {
 		return err
 	}
 	if f.Digest != p.Inventory.Digest {
-		return fmt.Errorf("the manifests below %s are not those that the run was planned for: plan it again", p.Manifests)
+		return bulkapply.ManifestsChangedError(p.Manifests)
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	bound := bulkapply.BindPods(ctx, st)
-	err = p.runSteps(ctx, st, func(ctx context.Context) error { return bulkapply.Create(ctx, st, f.Objects) })
-	cancel()
-	return errors.Join(err, <-bound)
+	return bulkapply.WithPodBinding(ctx, st, func(ctx context.Context) error {
+		return p.runSteps(ctx, st, func(ctx context.Context) error { return bulkapply.Create(ctx, st, f.Objects) })
+	})
 }
 
 func (p *Params) runSteps(ctx context.Context, st *driver.Driver, deploy func(context.Context) error) error {
-	if err := st.RunStep(ctx, stepDeploy, deploy); err != nil {
+	if err := st.RunStep(ctx, bulkapply.StepDeploy, deploy); err != nil {
 		return err
 	}
 	if err := st.RunStep(ctx, stepSettle, func(ctx context.Context) error { return p.waitIdle(ctx, st) }); err != nil {

@@ -1,4 +1,5 @@
-// Package bulkapply creates a user's objects in a cluster with simulated nodes.
+// Package bulkapply creates a user's objects in a cluster with simulated nodes, and checks that
+// they were accepted.
 package bulkapply
 
 import (
@@ -21,6 +22,14 @@ import (
 )
 
 const pods = "pods"
+
+// ErrNoInventory reports that the parameters were planned without reading the manifests.
+var ErrNoInventory = errors.New("the parameters do not say what the fleet has: plan the run again")
+
+// ManifestsChangedError reports that the manifests at path changed after the run was planned.
+func ManifestsChangedError(path string) error {
+	return fmt.Errorf("the manifests below %s are not those that the run was planned for: plan it again", path)
+}
 
 // RejectionLogName is the component name under which objects that the API server rejects are
 // recorded.
@@ -98,12 +107,16 @@ func ensure(ctx context.Context, st *driver.Driver, o client.Object) error {
 	return nil
 }
 
-// BindPods binds unschedulable pods to nodes until ctx ends. Simulated nodes do not have the
-// labels, zones and volumes that real manifests require.
-func BindPods(ctx context.Context, st *driver.Driver) <-chan error {
-	done := make(chan error, 1)
-	go func() { done <- bind(ctx, st) }()
-	return done
+// WithPodBinding runs script, and binds unschedulable pods to nodes until it returns. Simulated
+// nodes do not have the labels, zones and volumes that real manifests require.
+func WithPodBinding(ctx context.Context, st *driver.Driver, script func(context.Context) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	bound := make(chan error, 1)
+	go func() { bound <- bind(ctx, st) }()
+	err := script(ctx)
+	cancel()
+	return errors.Join(err, <-bound)
 }
 
 func bind(ctx context.Context, st *driver.Driver) error {

@@ -1,0 +1,84 @@
+package bulkapply
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/suggest"
+)
+
+// StepDeploy names the script step that creates the objects.
+const StepDeploy = "deploy the fleet"
+
+// SeriesRejected names the series of the objects that the API server rejected.
+const SeriesRejected = "rejected"
+
+// Rejections defines SeriesRejected.
+var Rejections = series.Definition{Name: SeriesRejected,
+	Log: &series.FromLog{Component: RejectionLogName, Match: regexp.MustCompile(`^(.*)$`)}}
+
+// ListNames joins the first ten names and counts the rest.
+func ListNames(names []string) string { return suggest.List(names, 10) }
+
+// FormatCounts returns a summary such as "4 untouched, 3 restarted", in the given order.
+func FormatCounts[Effect ~string](counts map[string]int, order ...Effect) string {
+	var out []string
+	for _, effect := range order {
+		if n := counts[string(effect)]; n > 0 {
+			out = append(out, fmt.Sprintf("%d %s", n, effect))
+		}
+	}
+	return strings.Join(out, ", ")
+}
+
+// LoadedCheck checks that every manifest was read and that the API server accepted every object.
+type LoadedCheck struct {
+	// Problems lists the documents that could not be read.
+	Problems []manifest.Remark
+	// Objects counts the objects under test, and Invalid those that are predicted to be rejected.
+	Objects, Invalid int
+	// Detailed adds the number of problems and a table of them to the finding.
+	Detailed bool
+}
+
+func (c LoadedCheck) Predicted() string {
+	if n := len(c.Problems) + c.Invalid; n > 0 {
+		return fmt.Sprintf("all but %d", n)
+	}
+	return "everything"
+}
+
+func (LoadedCheck) Series() []string { return []string{SeriesRejected} }
+
+func (c LoadedCheck) Eval(set *series.Set) (judge.Finding, error) {
+	in, ok := set.Resolve(series.Window{From: StepDeploy, To: StepDeploy})
+	if !ok {
+		return judge.Inconclusivef("the script did not reach the end of %q", StepDeploy), nil
+	}
+	rejected, err := set.Get(SeriesRejected)
+	if err != nil {
+		return judge.Finding{}, err
+	}
+	var texts []string
+	for _, p := range c.Problems {
+		texts = append(texts, p.String())
+	}
+	for _, p := range rejected.Changes(in) {
+		texts = append(texts, p.Value.Text)
+	}
+	if len(texts) == 0 {
+		return judge.Finding{Status: judge.Held, Observed: "everything", Samples: c.Objects}, nil
+	}
+	f := judge.Inconclusivef("%s", ListNames(texts))
+	if c.Detailed {
+		f.Observed, f.Detail = fmt.Sprintf("%d problems", len(texts)), &judge.Table{Title: "Problems of the fleet", Head: []string{"what"}}
+		for _, text := range texts {
+			f.Detail.Rows = append(f.Detail.Rows, []string{text})
+		}
+	}
+	return f, nil
+}
