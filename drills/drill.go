@@ -303,17 +303,14 @@ func checkKeys(node strictyaml.Node, sc Scenario, s scenario.Scenario) error {
 
 // checkGuard rejects a guard that the scenario does not have.
 func checkGuard(node strictyaml.Node, key string, s scenario.Scenario) error {
-	var guards []string
-	if g, ok := s.(scenario.GuardProvider); ok {
-		guards = slices.Sorted(maps.Keys(g.Guards()))
-	}
+	guards := slices.Sorted(maps.Keys(s.Guards))
 	switch {
 	case slices.Contains(guards, key):
 		return nil
 	case len(guards) == 0:
-		return node.Errorf("scenario %s has no guards", s.Name())
+		return node.Errorf("scenario %s has no guards", s.Name)
 	}
-	return node.Errorf("scenario %s has no guard %q%s; expected one of %s", s.Name(), key, suggest.Hint(key, guards),
+	return node.Errorf("scenario %s has no guard %q%s; expected one of %s", s.Name, key, suggest.Hint(key, guards),
 		strings.Join(guards, ", "))
 }
 

@@ -2,7 +2,6 @@ package drills
 
 import (
 	"fmt"
-	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -173,7 +172,7 @@ func forbidNull(s *jsonschema.Schema) {
 func scenarioSchema(s scenario.Scenario, options *jsonschema.ForOptions) (*jsonschema.Schema, error) {
 	params, err := jsonschema.ForType(reflect.TypeOf(s.Defaults()).Elem(), options)
 	if err != nil {
-		return nil, fmt.Errorf("schema of scenario %s: %w", s.Name(), err)
+		return nil, fmt.Errorf("schema of scenario %s: %w", s.Name, err)
 	}
 	params.Required = nil
 	for _, p := range scenario.DescribeParams(s.Defaults()) {
@@ -206,15 +205,13 @@ func scenarioSchema(s scenario.Scenario, options *jsonschema.ForOptions) (*jsons
 		matrix.Properties[name] = listOf(schema.CloneSchemas())
 	}
 	guards := &jsonschema.Schema{Type: "object", Properties: map[string]*jsonschema.Schema{}, AdditionalProperties: falseSchema()}
-	if g, ok := s.(scenario.GuardProvider); ok {
-		for _, name := range slices.Sorted(maps.Keys(g.Guards())) {
-			guards.Properties[name] = &jsonschema.Schema{Type: "number", Minimum: jsonschema.Ptr(0.0), Description: g.Guards()[name]}
-		}
+	for name, description := range s.Guards {
+		guards.Properties[name] = &jsonschema.Schema{Type: "number", Minimum: jsonschema.Ptr(0.0), Description: description}
 	}
 	return &jsonschema.Schema{
-		Type: "object", Description: s.Summary(), Required: []string{"name"}, AdditionalProperties: falseSchema(),
+		Type: "object", Description: s.Summary, Required: []string{"name"}, AdditionalProperties: falseSchema(),
 		Properties: map[string]*jsonschema.Schema{
-			"name":   {Enum: []any{s.Name()}},
+			"name":   {Enum: []any{s.Name}},
 			"label":  {Type: "string", MaxLength: jsonschema.Ptr(40)},
 			"params": params, "matrix": matrix, "guards": guards,
 		},

@@ -50,7 +50,7 @@ func wantNoDifference(t *testing.T, run report.RunData) {
 		t.Fatalf("compared with itself: %d cells, %v", len(got.Cells), err)
 	}
 	c := got.Cells[0]
-	if run.Verdict.Scenario == (kubernetesupgrade.Scenario{}).Name() { // replacing the API server interrupts every watch
+	if run.Verdict.Scenario == kubernetesupgrade.Scenario.Name { // replacing the API server interrupts every watch
 		c.Varies = slices.DeleteFunc(c.Varies, func(v compare.Variation) bool { return v.Kind == compare.Transition })
 	}
 	if run.Verdict.Outcome == judge.Undecided { // a comparison reports such claims as unsure

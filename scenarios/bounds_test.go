@@ -14,7 +14,7 @@ func TestAQuietPeriodTooShortToTellIsRefused(t *testing.T) {
 	t.Parallel()
 	for _, s := range scenarios.All() {
 		// The quiet period of istiod-throttle precedes the script, and no claim depends on it.
-		if !slices.Contains(scenario.ParamNames(s.Defaults()), "quiet") || s.Name() == "istiod-throttle" {
+		if !slices.Contains(scenario.ParamNames(s.Defaults()), "quiet") || s.Name == "istiod-throttle" {
 			continue
 		}
 		params, err := scenario.WithParam(s.Defaults(), "quiet", []byte(`"999ms"`))
@@ -22,7 +22,7 @@ func TestAQuietPeriodTooShortToTellIsRefused(t *testing.T) {
 			err = scenario.CheckBounds(params)
 		}
 		if err == nil || !strings.HasPrefix(err.Error(), "quiet: 999ms is too short") {
-			t.Errorf("%s: %v", s.Name(), err)
+			t.Errorf("%s: %v", s.Name, err)
 		}
 	}
 }
@@ -39,12 +39,12 @@ func TestAFleetThatCannotBePlayedIsRefused(t *testing.T) {
 		{"steady", `"2562047h"`, "steady: 2562047h0m0s is too long, expected at most 6h", true},
 		{"replicas", "0", "replicas: 0 is too small", false},
 	} {
-		s := connections.RestartScenario{}
+		s := connections.RestartScenario.Erase()
 		params, err := scenario.WithParam(s.Defaults(), c.name, []byte(c.value))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := scenario.Evaluate(s, scenario.Input{Params: params}); err == nil || !strings.HasPrefix(err.Error(), c.want) {
+		if _, err := scenario.Evaluate(s, params, scenario.Input{}); err == nil || !strings.HasPrefix(err.Error(), c.want) {
 			t.Errorf("%s=%s: %v", c.name, c.value, err)
 		}
 		if err := scenario.CheckRecordedBounds(params); (err == nil) != c.recorded {

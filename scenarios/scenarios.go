@@ -29,39 +29,39 @@ import (
 // All returns every scenario, in the order in which they are listed.
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
-		rollout.Scenario{},
-		rollback.WindowScenario{},
-		rollback.AbortScenario{},
-		canary.AbortScenario{},
-		canary.SizesScenario{},
-		canary.PromoteScenario{},
-		canary.ProgressScenario{},
-		canary.AutoscaledScenario{},
-		bluegreen.Scenario{},
-		canary.SupersededScenario{},
-		canary.EditScenario{},
-		canary.RoutingScenario{},
-		upgradenoop.Scenario{},
-		upgrademidflight.Scenario{},
-		kubernetesupgrade.Scenario{},
-		scripted.DeploymentScenario{},
-		deployments.RollingUpdateScenario{},
-		deployments.ScalingScenario{},
-		deployments.SingleReplicaRestartScenario{},
-		deployments.StalledUpdateScenario{},
-		revisions.Scenario{},
-		scripted.StatefulSetScenario{},
-		statefulsetpartition.Scenario{},
-		eviction.Scenario{},
-		eviction.SharedBudgetScenario{},
-		autoscaled.UpdateScenario{},
-		autoscaled.ApplyScenario{},
-		connections.MassEvictionScenario{},
-		connections.ScaleOutScenario{},
-		connections.AutoscaledScenario{},
-		connections.RestartScenario{},
-		istiodthrottle.Scenario{},
-		istiodcost.Scenario{},
+		rollout.Scenario.Erase(),
+		rollback.WindowScenario.Erase(),
+		rollback.AbortScenario.Erase(),
+		canary.AbortScenario.Erase(),
+		canary.SizesScenario.Erase(),
+		canary.PromoteScenario.Erase(),
+		canary.ProgressScenario.Erase(),
+		canary.AutoscaledScenario.Erase(),
+		bluegreen.Scenario.Erase(),
+		canary.SupersededScenario.Erase(),
+		canary.EditScenario.Erase(),
+		canary.RoutingScenario.Erase(),
+		upgradenoop.Scenario.Erase(),
+		upgrademidflight.Scenario.Erase(),
+		kubernetesupgrade.Scenario.Erase(),
+		scripted.DeploymentScenario.Erase(),
+		deployments.RollingUpdateScenario.Erase(),
+		deployments.ScalingScenario.Erase(),
+		deployments.SingleReplicaRestartScenario.Erase(),
+		deployments.StalledUpdateScenario.Erase(),
+		revisions.Scenario.Erase(),
+		scripted.StatefulSetScenario.Erase(),
+		statefulsetpartition.Scenario.Erase(),
+		eviction.Scenario.Erase(),
+		eviction.SharedBudgetScenario.Erase(),
+		autoscaled.UpdateScenario.Erase(),
+		autoscaled.ApplyScenario.Erase(),
+		connections.MassEvictionScenario.Erase(),
+		connections.ScaleOutScenario.Erase(),
+		connections.AutoscaledScenario.Erase(),
+		connections.RestartScenario.Erase(),
+		istiodthrottle.Scenario.Erase(),
+		istiodcost.Scenario.Erase(),
 	}
 }
 
@@ -69,7 +69,7 @@ func All() []scenario.Scenario {
 func Names() []string {
 	var out []string
 	for _, s := range All() {
-		out = append(out, s.Name())
+		out = append(out, s.Name)
 	}
 	return out
 }
@@ -77,7 +77,7 @@ func Names() []string {
 // Get returns the scenario with a name. Its error suggests the closest name.
 func Get(name string) (scenario.Scenario, error) {
 	for _, s := range All() {
-		if s.Name() == name {
+		if s.Name == name {
 			return s, nil
 		}
 	}
@@ -86,8 +86,8 @@ func Get(name string) (scenario.Scenario, error) {
 
 // Recorded is like Get, but also knows the scenarios of imported recordings.
 func Recorded(name string) (scenario.Scenario, error) {
-	for _, s := range []scenario.Scenario{imported.LogScenario{}, imported.GaugesScenario{}} {
-		if s.Name() == name {
+	for _, s := range []scenario.Scenario{imported.LogScenario.Erase(), imported.GaugesScenario.Erase()} {
+		if s.Name == name {
 			return s, nil
 		}
 	}

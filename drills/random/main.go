@@ -84,8 +84,8 @@ func randomParams(random *rand.Rand, version string) (string, error) {
 		}
 		p.Script = (&rolloutsearch.SearchTarget{Rules: rules, Spec: p.Model()}).RandomScript(random,
 			opening(random, p), 1+random.IntN(maxMoves-1))
-		if (rollout.Scenario{}).Check(p, map[string]string{scenario.ArgoRollouts: version}) == nil {
-			return strings.ReplaceAll(strings.Join(scenario.NonDefaultSettings(rollout.Scenario{}.Defaults(), p), ", "), "=", ": "), nil
+		if rollout.Scenario.Check(p, map[string]string{scenario.ArgoRollouts: version}) == nil {
+			return strings.ReplaceAll(strings.Join(scenario.NonDefaultSettings(rollout.Scenario.Defaults(), p), ", "), "=", ": "), nil
 		}
 	}
 }

@@ -29,7 +29,7 @@ func unmodeledVersionFlags(s scenario.Scenario) [][]string {
 			out = append(out, []string{"--version", component + "=v1.99.0"})
 		}
 	}
-	switch s.Name() {
+	switch s.Name {
 	case "rollout":
 		out = append(out, []string{"--set", "script=[controller v1.99.0]"})
 	case "upgrade-noop", "upgrade-mid-flight":
@@ -43,11 +43,11 @@ func unmodeledVersionFlags(s scenario.Scenario) [][]string {
 func TestEveryScenarioNotesUnmodeledVersions(t *testing.T) {
 	t.Parallel()
 	for _, s := range scenarios.All() {
-		t.Run(s.Name(), func(t *testing.T) {
+		t.Run(s.Name, func(t *testing.T) {
 			t.Parallel()
 			for _, flags := range append(unmodeledVersionFlags(s), nil) {
 				for _, command := range []string{"predict", "plan"} {
-					args := slices.Concat([]string{command, "scenario:" + s.Name(), "-o", "json"}, flags)
+					args := slices.Concat([]string{command, "scenario:" + s.Name, "-o", "json"}, flags)
 					code, stdout, stderr := inProcess(t, args...)
 					if code != exit.Pass || !json.Valid([]byte(stdout)) {
 						t.Fatalf("%q: exit code %d: %s", args, code, stderr)

@@ -159,7 +159,7 @@ func readEvidence(paths []string) ([]importer.File, error) {
 
 func (a *app) importEvidence(ctx context.Context, files []importer.File, f importFlags) error {
 	if f.manifest != "" {
-		p, err := lookup.Plan(ctx, drills.ScenarioPrefix+rollout.Scenario{}.Name(),
+		p, err := lookup.Plan(ctx, drills.ScenarioPrefix+rollout.Scenario.Name,
 			plan.Overrides{Rollout: f.manifest, Set: []string{"script=[update]"}, Versions: f.versions})
 		if err != nil {
 			return err

@@ -37,7 +37,7 @@ func newScenarios(a *app) *cobra.Command {
 			}
 			var all []listEntry
 			for _, s := range scenarios.All() {
-				all = append(all, listEntry{s.Name(), s.Summary()})
+				all = append(all, listEntry{s.Name, s.Summary})
 			}
 			return a.list(all, output)
 		},
@@ -86,7 +86,7 @@ func (a *app) describe(name, output string) error {
 		return exit.UsageError(fmt.Errorf("%w; there are %s", err, strings.Join(scenarios.Names(), ", ")))
 	}
 	needs := s.Needs(s.Defaults())
-	d := scenarioDescription{listEntry: listEntry{s.Name(), s.Summary()}, Components: map[string][]string{}}
+	d := scenarioDescription{listEntry: listEntry{s.Name, s.Summary}, Components: map[string][]string{}}
 	for _, p := range scenario.DescribeParams(s.Defaults()) {
 		d.Parameters = append(d.Parameters, parameter(p))
 	}
@@ -98,9 +98,7 @@ func (a *app) describe(name, output string) error {
 			d.Components[provider] = append([]string{scenario.Kubernetes}, s.Components(on)...)
 		}
 	}
-	if g, ok := s.(scenario.GuardProvider); ok {
-		d.Guards = g.Guards()
-	}
+	d.Guards = s.Guards
 	if output == "json" {
 		return encodeJSON(a.Out, d)
 	}

@@ -62,9 +62,9 @@ func (a *app) newLiveDrill(ctx context.Context, arg string, o plan.Overrides) (*
 	if err != nil {
 		return nil, err
 	}
-	if len(p.Cells) != 1 || p.Cells[0].Scenario != (rollout.Scenario{}).Name() {
+	if len(p.Cells) != 1 || p.Cells[0].Scenario != rollout.Scenario.Name {
 		return nil, exit.UsageError(fmt.Errorf("%s has %d cells, the first of the scenario %s: on a cluster of yours one script of the scenario %s is played at a time",
-			arg, len(p.Cells), p.Cells[0].Scenario, rollout.Scenario{}.Name()))
+			arg, len(p.Cells), p.Cells[0].Scenario, rollout.Scenario.Name))
 	}
 	cell := p.Cells[0]
 	var params rollout.Params

@@ -99,13 +99,13 @@ controller; the page behind a name says what happens, what is predicted and from
 `, generatedNotice)
 	for _, s := range scenarios.All() {
 		// A package with several scenarios has a page for each.
-		dir := strings.TrimPrefix(reflect.TypeOf(s).PkgPath(), "reckon.dev/reckon/")
-		page := path.Join(dir, s.Name()+".md")
+		dir := strings.TrimPrefix(reflect.TypeOf(s.Defaults()).Elem().PkgPath(), "reckon.dev/reckon/")
+		page := path.Join(dir, s.Name+".md")
 		if _, err := os.Stat(path.Join(root, page)); err != nil {
 			page = path.Join(dir, "README.md")
 		}
 		if _, err := os.Stat(path.Join(root, page)); err != nil {
-			t.Errorf("%s has no page: %v", s.Name(), err)
+			t.Errorf("%s has no page: %v", s.Name, err)
 		}
 		var on []string
 		for _, provider := range cluster.Providers() {
@@ -113,7 +113,7 @@ controller; the page behind a name says what happens, what is predicted and from
 				on = append(on, provider)
 			}
 		}
-		fmt.Fprintf(w, "| [`%s`](../%s) | %s | %s |\n", s.Name(), page, escapeCell(s.Summary()), strings.Join(on, ", "))
+		fmt.Fprintf(w, "| [`%s`](../%s) | %s | %s |\n", s.Name, page, escapeCell(s.Summary), strings.Join(on, ", "))
 	}
 	fmt.Fprint(w, `
 ## Parameters and guards
@@ -122,15 +122,15 @@ Set with `+"`--set NAME=VALUE`"+`, or below `+"`params`, `matrix` and `guards`"+
 		` of a [drill file](drills.md). Durations are text with a unit.
 `)
 	for _, s := range scenarios.All() {
-		fmt.Fprintf(w, "\n### %s\n\n| parameter | type | default | bounds | meaning |\n|---|---|---|---|---|\n", s.Name())
+		fmt.Fprintf(w, "\n### %s\n\n| parameter | type | default | bounds | meaning |\n|---|---|---|---|---|\n", s.Name)
 		for _, p := range scenario.DescribeParams(s.Defaults()) {
 			fmt.Fprintf(w, "| `%s` | %s | `%s` | %s | %s |\n", p.Name, p.Type, escapeCell(p.Default),
 				escapeCell(p.Bounds), escapeCell(p.Doc))
 		}
-		if g, ok := s.(scenario.GuardProvider); ok && len(g.Guards()) > 0 {
+		if len(s.Guards) > 0 {
 			fmt.Fprint(w, "\n| guard | meaning |\n|---|---|\n")
-			for _, name := range slices.Sorted(maps.Keys(g.Guards())) {
-				fmt.Fprintf(w, "| `%s` | %s |\n", name, escapeCell(g.Guards()[name]))
+			for _, name := range slices.Sorted(maps.Keys(s.Guards)) {
+				fmt.Fprintf(w, "| `%s` | %s |\n", name, escapeCell(s.Guards[name]))
 			}
 		}
 	}

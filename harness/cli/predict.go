@@ -86,9 +86,9 @@ func (a *app) predict(p *plan.Plan, output string, basis bool) error {
 		if err != nil {
 			return exit.UsageError(err)
 		}
-		in := scenario.Input{Params: params, Versions: plan.ModelVersions(c.Versions),
+		in := scenario.Input{Versions: plan.ModelVersions(c.Versions),
 			Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: c.Guards}
-		prediction, err := scenario.Predict(s, in)
+		prediction, err := scenario.Predict(s, params, in)
 		if err != nil {
 			return exit.UsageError(err)
 		}
@@ -96,7 +96,7 @@ func (a *app) predict(p *plan.Plan, output string, basis bool) error {
 		if output == "text" {
 			key.Claims, key.changed = collapseClaims(key.Claims), scenario.ChangedParams(s.Defaults(), params)
 			if a.verbose || len(p.Cells) <= report.MaxDetailedRuns { // this costs as much as dozens of predictions
-				key.turns = scenario.FindDecisiveParams(s, in, prediction)
+				key.turns = scenario.FindDecisiveParams(s, params, in, prediction)
 			}
 		}
 		keys = append(keys, key)

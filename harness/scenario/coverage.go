@@ -13,8 +13,8 @@ import (
 
 // Predict returns the prediction of s with a note on each version that the models do not fully
 // cover. Use it instead of s.Predict wherever a prediction is shown or judged.
-func Predict(s Scenario, in Input) (judge.Prediction, error) {
-	out, err := s.Predict(in)
+func Predict(s Scenario, params any, in Input) (judge.Prediction, error) {
+	out, err := s.Predict(params, in)
 	if err != nil || len(out.Claims) == 0 {
 		return out, err
 	}
@@ -22,10 +22,8 @@ func Predict(s Scenario, in Input) (judge.Prediction, error) {
 	for component, version := range in.Versions {
 		used.Add(component, version)
 	}
-	if u, ok := s.(Upgrader); ok {
-		for component, versions := range u.Releases(in.Params) {
-			used.Add(component, versions...)
-		}
+	for component, versions := range s.Releases(params) {
+		used.Add(component, versions...)
 	}
 	out.Notes = slices.Concat(used.Notes(), out.Notes)
 	return out, nil

@@ -198,7 +198,11 @@ func TestControllerManagerVersionIsKubernetesUnlessItHasItsOwn(t *testing.T) {
 
 // leaky is a fake scenario whose guard allows up to two drops. Each list element but the last adds
 // one drop, and Ready=false adds ten. With the window unset, there are none.
-type leaky struct{ scenario.Scenario }
+var leaky = scenario.Definition[*leaks]{
+	Defaults: func() *leaks { return &leaks{List: []string{"a"}, Ready: true, Window: 3, Mode: "wet"} },
+	Check:    (*leaks).validate,
+	Predict:  (*leaks).predict,
+}.Erase()
 
 type leaks struct {
 	List   []string `json:"list"`
@@ -208,17 +212,14 @@ type leaks struct {
 	Same   int      `json:"same"`
 }
 
-func (leaky) Defaults() any { return &leaks{List: []string{"a"}, Ready: true, Window: 3, Mode: "wet"} }
-
-func (leaky) Check(params any, _ map[string]string) error {
-	if params.(*leaks).Mode == "refused" {
+func (p *leaks) validate(_ map[string]string) error {
+	if p.Mode == "refused" {
 		return errors.New("refused")
 	}
 	return nil
 }
 
-func (leaky) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := in.Params.(*leaks)
+func (p *leaks) predict(scenario.Input) (judge.Prediction, error) {
 	drops := float64(len(p.List))
 	if !p.Ready {
 		drops = 10
@@ -247,13 +248,12 @@ func TestFindDecisiveParams(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			in := scenario.Input{Params: &c.params}
-			now, err := leaky{}.Predict(in)
+			now, err := leaky.Predict(&c.params, scenario.Input{})
 			if err != nil {
 				t.Fatal(err)
 			}
 			var got []string
-			for _, turn := range scenario.FindDecisiveParams(leaky{}, in, now) {
+			for _, turn := range scenario.FindDecisiveParams(leaky, &c.params, scenario.Input{}, now) {
 				got = append(got, turn.String())
 			}
 			if !reflect.DeepEqual(got, c.want) {

@@ -15,15 +15,13 @@ import (
 // compared with the current prediction now. It changes one parameter at a time. It skips invalid
 // values, and values that turn more of the script's moves into no-ops, because skipping a move does
 // not make it safe.
-func FindDecisiveParams(s Scenario, in Input, now judge.Prediction) []judge.DecisiveParam {
-	tried := Variants(s.Defaults(), in.Params)
+func FindDecisiveParams(s Scenario, params any, in Input, now judge.Prediction) []judge.DecisiveParam {
+	tried := Variants(s.Defaults(), params)
 	found := make([][]judge.DecisiveParam, len(tried))
 	var all sync.WaitGroup
 	for i, v := range tried {
 		all.Go(func() {
-			with := in
-			with.Params = v.Params
-			if p, err := Evaluate(s, with); err == nil && p.NoOpMoves <= now.NoOpMoves {
+			if p, err := Evaluate(s, v.Params, in); err == nil && p.NoOpMoves <= now.NoOpMoves {
 				found[i] = v.flippedGuards(now.Guards, p.Guards)
 			}
 		})

@@ -33,7 +33,7 @@ func CheckRelease(field, version string) error {
 	return NewFieldError(field, "%q is no version, expected one such as v1.9.2, or directory@v1.9.2", version)
 }
 
-// RolloutsUpgradePath returns the value of Upgrader.Releases for an Argo Rollouts upgrade, or for a
+// RolloutsUpgradePath returns the Definition.Releases of an Argo Rollouts upgrade, or for a
 // restart if from equals to.
 func RolloutsUpgradePath(from, to string) map[string][]string {
 	releases := []string{from}

@@ -44,15 +44,18 @@ type ReplicaSpan struct {
 }
 
 // GaugesScenario evaluates imported istiod connection gauges.
-type GaugesScenario struct{ baseScenario }
+var GaugesScenario = define(scenario.Definition[*GaugeData]{
+	Name:    "imported-gauges",
+	Summary: "connections of each istiod, as Prometheus read them",
 
-func (GaugesScenario) Name() string    { return "imported-gauges" }
-func (GaugesScenario) Summary() string { return "connections of each istiod, as Prometheus read them" }
-func (GaugesScenario) Defaults() any   { return &GaugeData{} }
+	Defaults: defaultGaugeData,
+	Predict:  (*GaugeData).predict,
+})
 
-// Predict returns the claims of the istiod connection scenarios that gauges can verify.
-func (GaugesScenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	f := in.Params.(*GaugeData)
+func defaultGaugeData() *GaugeData { return &GaugeData{} }
+
+// predict returns the claims of the istiod connection scenarios that gauges can verify.
+func (f *GaugeData) predict(in scenario.Input) (judge.Prediction, error) {
 	out := judge.Prediction{
 		Model: connections.ModelName, Definitions: f.definitions(),
 		Notes: []string{skippedNote("lives, steady-spread, steady-rate, reconnects, outage, last-outage, all-back, guard "+
@@ -79,7 +82,7 @@ func (GaugesScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 		connmodel.RuleHardEnd, covBandCheck{fmt.Sprintf("after %s", f.settleTime()), f.steadyStateBounds}, f.evenSkipReason())
 	if f.MaxOverMean > connections.DefaultHottestReplicaLimit {
 		id := connections.HottestReplicaGuard
-		out.Guards = []judge.Guard{{ID: id, Sentence: connections.BaseScenario{}.Guards()[id],
+		out.Guards = []judge.Guard{{ID: id, Sentence: connections.GuardDescriptions()[id],
 			Series: series.MaxOverMeanName, Limit: connections.DefaultHottestReplicaLimit}}
 	} else {
 		out.Notes = append(out.Notes,

@@ -10,6 +10,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
@@ -18,16 +19,16 @@ const SkippedPrefix = "not asked: "
 
 func skippedNote(what, why string) string { return SkippedPrefix + what + " (" + why + ")" }
 
-// baseScenario is embedded by the imported scenarios, which can be evaluated but not run.
-type baseScenario struct{}
-
 var errNotRunnable = errors.New("what was imported cannot be played")
 
-func (baseScenario) Needs(any) cluster.Capabilities                    { return cluster.Existing.Capabilities }
-func (baseScenario) Components(cluster.Capabilities) []string          { return nil }
-func (baseScenario) Check(any, map[string]string) error                { return errNotRunnable }
-func (baseScenario) Script(context.Context, any, *driver.Driver) error { return errNotRunnable }
-func (baseScenario) ExpectedDuration(any) time.Duration                { return 0 }
+// define completes the definition of an imported scenario, which can be evaluated but not run.
+func define[P any](d scenario.Definition[P]) scenario.Definition[P] {
+	d.Needs = scenario.Always[P](cluster.Existing.Capabilities)
+	d.Check = func(P, map[string]string) error { return errNotRunnable }
+	d.Script = func(P, context.Context, *driver.Driver) error { return errNotRunnable }
+	d.ExpectedDuration = scenario.Always[P](time.Duration(0))
+	return d
+}
 
 // sampled defines a series from the samples of the same name.
 func sampled(name, unit, doc string) series.Definition {

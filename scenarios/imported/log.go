@@ -41,15 +41,19 @@ type RolloutUpdate struct {
 }
 
 // LogScenario evaluates a RolloutUpdate imported from a controller log.
-type LogScenario struct{ baseScenario }
+var LogScenario = define(scenario.Definition[*RolloutUpdate]{
+	Name:    "imported-log",
+	Summary: "an update of a Rollout, as its controller logged it",
 
-func (LogScenario) Name() string    { return "imported-log" }
-func (LogScenario) Summary() string { return "an update of a Rollout, as its controller logged it" }
-func (LogScenario) Defaults() any   { return &RolloutUpdate{} }
+	Defaults: defaultRolloutUpdate,
+	Predict:  (*RolloutUpdate).predict,
+})
 
-// Predict predicts the canary weights if the Rollout manifest and the controller version are known.
-func (LogScenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	u, version := in.Params.(*RolloutUpdate), in.Versions[scenario.ArgoRollouts]
+func defaultRolloutUpdate() *RolloutUpdate { return &RolloutUpdate{} }
+
+// predict predicts the canary weights if the Rollout manifest and the controller version are known.
+func (u *RolloutUpdate) predict(in scenario.Input) (judge.Prediction, error) {
+	version := in.Versions[scenario.ArgoRollouts]
 	out := judge.Prediction{
 		Model: "none",
 		Notes: []string{skippedNote("sizes, selectors, the router's own weight, to-nobody, missing",

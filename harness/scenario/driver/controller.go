@@ -3,7 +3,7 @@ package driver
 import "context"
 
 // Controller lets a script stop, start and upgrade the controller under test. One instance is
-// running when the script begins. If several run at once (see scenario.LeaderElector), they are
+// running when the script begins. If several run at once (see UsesLeaderElection), they are
 // ordered by start time.
 type Controller interface {
 	// Stop gracefully stops the oldest running instance, if any, and waits until it has exited.

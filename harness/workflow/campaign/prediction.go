@@ -26,7 +26,7 @@ func SummarizePrediction(c plan.Cell) (PredictionSummary, error) {
 	if err != nil {
 		return PredictionSummary{}, err
 	}
-	p, err := s.Predict(scenario.Input{Params: params, Versions: plan.ModelVersions(c.Versions),
+	p, err := s.Predict(params, scenario.Input{Versions: plan.ModelVersions(c.Versions),
 		Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: c.Guards})
 	if err != nil {
 		return PredictionSummary{}, fmt.Errorf("predicting cell %s: %w", c.Name, err)

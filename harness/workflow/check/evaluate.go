@@ -152,7 +152,7 @@ func (q query) evaluate(version string, replicas int) evaluation {
 	if err != nil {
 		return evaluation{unsupported: err}
 	}
-	p, err := scenario.Evaluate(q.scenario, input(params, version))
+	p, err := scenario.Evaluate(q.scenario, params, input(version))
 	if err != nil {
 		return evaluation{unsupported: err}
 	}
@@ -163,8 +163,8 @@ func (q query) evaluate(version string, replicas int) evaluation {
 var kubernetesVersion = toolchain.ByName(scenario.Kubernetes).Default
 
 // input returns the scenario input for a version of Argo Rollouts.
-func input(params any, version string) scenario.Input {
-	return scenario.Input{Params: params,
+func input(version string) scenario.Input {
+	return scenario.Input{
 		Versions:     map[string]string{scenario.ArgoRollouts: version, scenario.Kubernetes: kubernetesVersion},
 		Capabilities: cluster.CapabilitiesOf(cluster.Embedded)}
 }

@@ -38,9 +38,9 @@ var uncoveredScenarios = map[string]string{
 func TestEveryRolloutScenarioHasARule(t *testing.T) {
 	t.Parallel()
 	for _, s := range scenarios.All() {
-		hasRule := slices.ContainsFunc(RolloutRules, func(one Rule) bool { return one.Scenario == s.Name() })
-		if _, about := s.Defaults().(rolloutspec.ManifestHolder); about && hasRule == (uncoveredScenarios[s.Name()] != "") {
-			t.Errorf("%s: asked %t, reason not to: %q", s.Name(), hasRule, uncoveredScenarios[s.Name()])
+		hasRule := slices.ContainsFunc(RolloutRules, func(one Rule) bool { return one.Scenario == s.Name })
+		if _, about := s.Defaults().(rolloutspec.ManifestHolder); about && hasRule == (uncoveredScenarios[s.Name] != "") {
+			t.Errorf("%s: asked %t, reason not to: %q", s.Name, hasRule, uncoveredScenarios[s.Name])
 		}
 	}
 }
@@ -90,9 +90,9 @@ func TestFastPathMatchesCheckAndPredict(t *testing.T) {
 			if err != nil {
 				continue
 			}
-			in := scenario.Input{Params: params, Versions: map[string]string{scenario.ArgoRollouts: version},
+			in := scenario.Input{Versions: map[string]string{scenario.ArgoRollouts: version},
 				Capabilities: cluster.CapabilitiesOf(cluster.Embedded)}
-			quick, quickErr := scenario.Evaluate(q.scenario, in)
+			quick, quickErr := scenario.Evaluate(q.scenario, params, in)
 			slowErr := scenario.CheckBounds(params)
 			if slowErr == nil {
 				slowErr = q.scenario.Check(params, in.Versions)
@@ -103,7 +103,7 @@ func TestFastPathMatchesCheckAndPredict(t *testing.T) {
 			if slowErr != nil {
 				continue
 			}
-			slow, err := q.scenario.Predict(in)
+			slow, err := q.scenario.Predict(params, in)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -171,7 +171,7 @@ func TestReproduceCommandsPredictSameViolations(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got, err := scene.Predict(scenario.Input{Params: params, Versions: plan.ModelVersions(p.Cells[0].Versions),
+			got, err := scene.Predict(params, scenario.Input{Versions: plan.ModelVersions(p.Cells[0].Versions),
 				Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
 			if harms := s.rule.violations(got, 12); err != nil || !reflect.DeepEqual(harms, s.violations[12]) {
 				t.Errorf("%q predicts %v, error %v; want %v", args, harms, err, s.violations[12])

@@ -165,7 +165,7 @@ func describeGuards(known map[string]string, version string, f findings.Finding)
 	if err != nil {
 		return
 	}
-	p, err := scene.Predict(input(scene.Defaults(), version))
+	p, err := scene.Predict(scene.Defaults(), input(version))
 	if err != nil {
 		return
 	}

@@ -82,7 +82,7 @@ func scriptRule(script rollout.Script) *Rule {
 		moves = append(moves, m.String())
 	}
 	text := strings.Join(moves, ", ")
-	return &Rule{ID: searchRulePrefix + text, When: "this happens to it: " + text, Scenario: rollout.Scenario{}.Name(),
+	return &Rule{ID: searchRulePrefix + text, When: "this happens to it: " + text, Scenario: rollout.Scenario.Name,
 		Set: []string{"script=[" + text + "]"}}
 }
 

@@ -147,7 +147,7 @@ func (a *evaluator) evaluateWorkload(h workloadRule, s scenario.Scenario, m podO
 		if err != nil {
 			return workloadEvaluation{evaluation: evaluation{unsupported: err}}
 		}
-		p, err := scenario.Evaluate(s, input(params, a.version))
+		p, err := scenario.Evaluate(s, params, input(a.version))
 		return workloadEvaluation{evaluation{violations: h.violations(p, 0), unsupported: err},
 			scenario.NonDefaultSettings(s.Defaults(), params)}
 	})

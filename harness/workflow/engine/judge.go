@@ -48,27 +48,27 @@ func ToComparable(r report.RunData) (compare.JudgedRun, error) {
 
 // PredictFromHeader computes the current model's prediction from a recording's header.
 func PredictFromHeader(h recording.Header) (judge.Prediction, error) {
-	s, in, err := modelInput(h)
+	s, params, in, err := modelInput(h)
 	if err != nil {
 		return judge.Prediction{}, err
 	}
-	return scenario.Predict(s, in)
+	return scenario.Predict(s, params, in)
 }
 
-// modelInput returns a recording's scenario and the input for its model.
-func modelInput(h recording.Header) (scenario.Scenario, scenario.Input, error) {
+// modelInput returns a recording's scenario, its parameters and the other input for its model.
+func modelInput(h recording.Header) (scenario.Scenario, any, scenario.Input, error) {
 	s, params, err := recordedScenario(h)
 	if err != nil {
-		return nil, scenario.Input{}, err
+		return nil, nil, scenario.Input{}, err
 	}
 	if err := scenario.CheckRecordedBounds(params); err != nil {
-		return nil, scenario.Input{}, fmt.Errorf("parameters in the recording's header: %w", err)
+		return nil, nil, scenario.Input{}, fmt.Errorf("parameters in the recording's header: %w", err)
 	}
 	on, err := cluster.ParseRecordedCapabilities(h.Cluster.Provider, h.Cluster.Capabilities)
 	if err != nil {
-		return nil, scenario.Input{}, fmt.Errorf("the cluster in the recording's header: %w", err)
+		return nil, nil, scenario.Input{}, fmt.Errorf("the cluster in the recording's header: %w", err)
 	}
-	return s, scenario.Input{Params: params, Versions: h.ModelVersions(), Capabilities: on, Guards: h.Guards}, nil
+	return s, params, scenario.Input{Versions: h.ModelVersions(), Capabilities: on, Guards: h.Guards}, nil
 }
 
 // changedParams lists a recording's parameters that differ from the current defaults. It returns
@@ -83,11 +83,11 @@ func changedParams(h recording.Header) []string {
 
 // decisiveParams returns the parameters that can flip a guard's result.
 func decisiveParams(h recording.Header, now judge.Prediction) []judge.DecisiveParam {
-	s, in, err := modelInput(h)
+	s, params, in, err := modelInput(h)
 	if err != nil {
 		return nil
 	}
-	return scenario.FindDecisiveParams(s, in, now)
+	return scenario.FindDecisiveParams(s, params, in, now)
 }
 
 // Judge evaluates the recording in a run directory. Live runs get their verdict the same way, so

@@ -30,24 +30,16 @@ import (
 )
 
 // meshScenario runs a script with istiod and proxies. It has no predictions.
-type meshScenario struct {
-	script func(ctx context.Context, st *driver.Driver) error
-}
-
-var _ scenario.Scenario = meshScenario{}
-
-func (meshScenario) Name() string    { return "mesh" }
-func (meshScenario) Summary() string { return "istiod's replicas and proxies in a test's hands" }
-func (meshScenario) Needs(any) cluster.Capabilities {
-	return cluster.Capabilities{cluster.ScriptedMesh}
-}
-func (meshScenario) Components(cluster.Capabilities) []string             { return []string{scenario.Istiod} }
-func (meshScenario) Defaults() any                                        { return &struct{}{} }
-func (meshScenario) Check(any, map[string]string) error                   { return nil }
-func (meshScenario) Predict(scenario.Input) (p judge.Prediction, _ error) { return p, nil }
-func (meshScenario) ExpectedDuration(any) time.Duration                   { return time.Minute }
-func (m meshScenario) Script(ctx context.Context, _ any, st *driver.Driver) error {
-	return m.script(ctx, st)
+func meshScenario(script func(ctx context.Context, st *driver.Driver) error) scenario.Scenario {
+	return scenario.Definition[*struct{}]{
+		Name:             "mesh",
+		Defaults:         func() *struct{} { return &struct{}{} },
+		Needs:            scenario.Always[*struct{}](cluster.Capabilities{cluster.ScriptedMesh}),
+		Components:       scenario.Always[cluster.Capabilities]([]string{scenario.Istiod}),
+		Predict:          func(*struct{}, scenario.Input) (p judge.Prediction, _ error) { return p, nil },
+		Script:           func(_ *struct{}, ctx context.Context, st *driver.Driver) error { return script(ctx, st) },
+		ExpectedDuration: scenario.Always[*struct{}](time.Minute),
+	}.Erase()
 }
 
 // meshRun is one run of a script that is recorded but not judged.
@@ -82,7 +74,7 @@ func newMeshRun(t *testing.T, provider string, script func(ctx context.Context, 
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.run = &run{engine: e, cell: cell, parts: parts, scenario: meshScenario{script}, params: &struct{}{},
+	m.run = &run{engine: e, cell: cell, parts: parts, scenario: meshScenario(script), params: &struct{}{},
 		dir: dir, repetition: 1, on: cluster.CapabilitiesOf(provider)}
 	m.runtime = m.newRuntime()
 	return m

@@ -84,7 +84,7 @@ func (r *run) resources() []recorder.Resource {
 		kinds = append(kinds, kubernetesUpgradeResources...)
 	}
 	namespace := r.namespace
-	if wide, ok := r.scenario.(scenario.Clusterwide); ok && wide.Clusterwide() {
+	if r.scenario.Clusterwide {
 		namespace = ""
 	}
 	var out []recorder.Resource
@@ -112,8 +112,7 @@ func (r *run) upgradesRollouts() bool { return r.upgrades(scenario.ArgoRollouts)
 
 // upgrades reports whether the script changes the version of a component.
 func (r *run) upgrades(component string) bool {
-	u, ok := r.scenario.(scenario.Upgrader)
-	return ok && u.Releases(r.params)[component] != nil
+	return r.scenario.Releases(r.params)[component] != nil
 }
 
 // has reports whether a component is under test.
@@ -307,7 +306,7 @@ func (r *run) script(ctx context.Context, fail context.CancelCauseFunc, rec *rec
 	if st.Kubernetes, err = r.newKubernetes(); err != nil {
 		return err
 	}
-	if err = r.scenario.Script(ctx, r.params, st); err != nil {
+	if err = r.scenario.Script(r.params, ctx, st); err != nil {
 		cancel()
 	}
 	return disturber.wait(err)

@@ -9,7 +9,6 @@ import (
 	"reckon.dev/reckon/harness/infra/component/argorollouts"
 	"reckon.dev/reckon/harness/infra/process"
 	"reckon.dev/reckon/harness/recording/recorder"
-	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
@@ -34,12 +33,6 @@ type runningController struct {
 
 var _ driver.Controller = (*rolloutsUpgrader)(nil)
 
-// usesLeaderElection reports whether several controllers may run at once.
-func (r *run) usesLeaderElection() bool {
-	e, ok := r.scenario.(scenario.LeaderElector)
-	return ok && e.UsesLeaderElection(r.params)
-}
-
 // begin starts the first release.
 func (c *rolloutsUpgrader) begin(ctx context.Context, fail context.CancelCauseFunc, version string) error {
 	if err := c.start(ctx, version); err != nil {
@@ -52,7 +45,7 @@ func (c *rolloutsUpgrader) begin(ctx context.Context, fail context.CancelCauseFu
 func (c *rolloutsUpgrader) start(ctx context.Context, version string) error {
 	c.started++
 	controller, err := c.runtime.controller(ctx, c.rec, version,
-		controllerInstance{number: c.started, elects: c.runtime.run.usesLeaderElection()})
+		controllerInstance{number: c.started, elects: c.runtime.run.scenario.UsesLeaderElection(c.runtime.run.params)})
 	if err != nil {
 		return err
 	}

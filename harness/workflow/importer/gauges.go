@@ -59,7 +59,7 @@ func readGauges(files []File, opts Options) (parsedInput, error) {
 	if n := len(all) - len(times); n > 0 {
 		limits += fmt.Sprintf("; %d readings that lack a pod or have no connection are left out", n)
 	}
-	return parsedInput{scenario: imported.GaugesScenario{}, params: g.GaugeData, about: "istiod", limits: limits,
+	return parsedInput{scenario: imported.GaugesScenario.Erase(), params: g.GaugeData, about: "istiod", limits: limits,
 		base: time.UnixMilli(times[0]), write: g.facts.write}, nil
 }
 

@@ -153,7 +153,7 @@ func Import(files []File, opts Options, reckon string) (recording.Header, []byte
 	h := recording.Header{
 		RunID: DrillName + "-" + a.base.UTC().Format("20060102T150405Z"), Drill: DrillName,
 		Cell: fmt.Sprintf("%s[%s]", DrillName, a.about), Repetition: 1,
-		Scenario: a.scenario.Name(), Gate: map[string]string{"claims": "fail", "guards": "report"}, Base: a.base.UTC(), Reckon: reckon,
+		Scenario: a.scenario.Name, Gate: map[string]string{"claims": "fail", "guards": "report"}, Base: a.base.UTC(), Reckon: reckon,
 		Components: []recording.Component{},
 		Cluster: recording.Cluster{
 			Provider: cluster.Existing.Name, Capabilities: []string{string(cluster.ObserveOnly)},

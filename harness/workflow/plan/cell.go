@@ -160,8 +160,7 @@ func (w parsedOverrides) baseVersions(d *drills.Drill, s scenario.Scenario) map[
 // script disrupts the cluster or controls istiod, or if it starts controllers as processes, which
 // watch all namespaces.
 func canShareCluster(s scenario.Scenario, params any, on cluster.Capabilities) bool {
-	exclusive, ok := s.(scenario.Exclusive)
-	if ok && exclusive.Exclusive(params) || slices.Contains(s.Needs(params), cluster.ScriptedMesh) {
+	if s.Exclusive(params) || slices.Contains(s.Needs(params), cluster.ScriptedMesh) {
 		return false
 	}
 	return on.Has(cluster.Kubelet) || len(s.Components(on)) == 0

@@ -45,7 +45,7 @@ func atNode(node strictyaml.Node, format string, args ...any) error {
 func locateError(err error, s scenario.Scenario, node strictyaml.Node, from paramOrigins) error {
 	field, ok := errors.AsType[*scenario.FieldError](err)
 	if !ok {
-		return fmt.Errorf("scenario %s: %w", s.Name(), err)
+		return fmt.Errorf("scenario %s: %w", s.Name, err)
 	}
 	if mapping, ok := from[topField(field.Field)]; ok {
 		return mapping.At(field.Field).Errorf("%s", field.Msg)
@@ -53,7 +53,7 @@ func locateError(err error, s scenario.Scenario, node strictyaml.Node, from para
 	if !node.IsZero() {
 		return node.At("params."+field.Field).Errorf("%s", field.Msg)
 	}
-	return fmt.Errorf("scenario %s: %w", s.Name(), err)
+	return fmt.Errorf("scenario %s: %w", s.Name, err)
 }
 
 func topField(path string) string {

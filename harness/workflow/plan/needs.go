@@ -14,7 +14,7 @@ func checkNeeds(provider string, s scenario.Scenario, params any) error {
 	if len(missing) == 0 {
 		return nil
 	}
-	return fmt.Errorf("scenario %s needs %s, which provider %s does not offer", s.Name(), missing, provider)
+	return fmt.Errorf("scenario %s needs %s, which provider %s does not offer", s.Name, missing, provider)
 }
 
 // Pod capacity of a cluster with real kubelets. podsPerNode is the kubelet's default (Kubernetes
@@ -28,13 +28,12 @@ const (
 // checkPodCapacity rejects a cell that needs more pods than the nodes can run, because some would
 // stay Pending. If there are workers, kubeadm's taint keeps pods off the control plane node.
 func checkPodCapacity(cell *Cell, s scenario.Scenario, params any) error {
-	sized, ok := s.(scenario.PodCounter)
-	if !ok || !cluster.CapabilitiesOf(cell.Provider).Has(cluster.Kubelet) {
+	if !cluster.CapabilitiesOf(cell.Provider).Has(cluster.Kubelet) {
 		return nil
 	}
 	nodes := max(1, cell.Nodes-1)
 	room := nodes*podsPerNode - systemPods
-	if maxPods := sized.MaxPods(params); maxPods > room {
+	if maxPods := s.MaxPods(params); maxPods > room {
 		return scenario.NewFieldError("replicas",
 			"up to %d pods at a time, and %d node(s) of provider %s take %d: %d each, less %d of the system; fewer replicas, more workers, or provider %s",
 			maxPods, nodes, cell.Provider, room, podsPerNode, systemPods, cluster.SimulatedProviders())

@@ -31,7 +31,7 @@ func finalizeCell(cell *Cell, s scenario.Scenario, params any, node strictyaml.N
 	}
 	if err := checkNeeds(cell.Provider, s, params); err != nil {
 		if node.IsZero() {
-			return fmt.Errorf("scenario %s: %w", s.Name(), err)
+			return fmt.Errorf("scenario %s: %w", s.Name, err)
 		}
 		return node.Errorf("%v", err)
 	}
@@ -65,11 +65,7 @@ func loadParamFiles(s scenario.Scenario, params any, node strictyaml.Node, from 
 	if err := cmp.Or(rolloutspec.Load(params, given), workload.LoadManifest(params, given)); err != nil {
 		return locateError(err, s, node, from)
 	}
-	loader, ok := s.(scenario.Loader)
-	if !ok {
-		return nil
-	}
-	if err := loader.Load(params, func(param string) string { return from[param].Dir() }); err != nil {
+	if err := s.Load(params, func(param string) string { return from[param].Dir() }); err != nil {
 		return locateError(err, s, node, from)
 	}
 	return nil

@@ -13,11 +13,7 @@ import (
 // applyUpgradeVersions copies the versions that an upgrade scenario's parameters select into the
 // cell.
 func applyUpgradeVersions(cell *Cell, s scenario.Scenario, params any) error {
-	u, ok := s.(scenario.Upgrader)
-	if !ok {
-		return nil
-	}
-	for component, releases := range u.Releases(params) {
+	for component, releases := range s.Releases(params) {
 		if releases[0] == "" {
 			releases = slices.Concat([]string{cell.Versions[component]}, releases[1:])
 		}

@@ -81,7 +81,7 @@ func (s *Search) Plan(all []Fault) (*plan.Plan, error) {
 		}
 		for _, version := range s.versions {
 			cell := s.cell
-			cell.Name = fmt.Sprintf("%s[%s,%s=%s]", of.Name(), cellLabel(i, w), s.component, version)
+			cell.Name = fmt.Sprintf("%s[%s,%s=%s]", of.Name, cellLabel(i, w), s.component, version)
 			cell.Params, cell.Versions = raw, maps.Clone(cell.Versions)
 			cell.Versions[s.component] = version
 			cell.ExpectedSec = around + of.ExpectedDuration(params).Seconds()

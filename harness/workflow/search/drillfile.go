@@ -87,7 +87,7 @@ func (s *Search) marshalDrill(all []Fault, dir string) ([]byte, error) {
 			versions = append(versions, version)
 		}
 		file.Spec.Scenarios = append(file.Spec.Scenarios, drills.Scenario{
-			Name: s.scenario.Name(), Label: cellLabel(i, w), Params: params,
+			Name: s.scenario.Name, Label: cellLabel(i, w), Params: params,
 			Matrix: map[string][]any{s.component: versions},
 		})
 	}
@@ -114,11 +114,11 @@ func (s *Search) drillParams(script []string, dir string) (map[string]any, error
 		return nil, err
 	}
 	out := map[string]any{"script": script}
-	if file, _ := all[s.scenario.Name()].(string); file != "" {
+	if file, _ := all[s.scenario.Name].(string); file != "" {
 		if file, err = relativeTo(dir, file); err != nil {
 			return nil, err
 		}
-		out[s.scenario.Name()] = file
+		out[s.scenario.Name] = file
 	}
 	for _, set := range s.Set {
 		name, _, _ := strings.Cut(set, "=")

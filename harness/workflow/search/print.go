@@ -70,9 +70,9 @@ func (w Fault) describeReleases() string {
 
 // reproduceCommand returns the command that runs a script on the real controller.
 func (s *Search) reproduceCommand(script []string) string {
-	words := []string{"reckon run scenario:" + s.scenario.Name()}
+	words := []string{"reckon run scenario:" + s.scenario.Name}
 	if s.manifest() != "" {
-		words = append(words, "--"+s.scenario.Name(), ShellQuote(s.manifest()))
+		words = append(words, "--"+s.scenario.Name, ShellQuote(s.manifest()))
 	}
 	for _, set := range s.Set {
 		words = append(words, "--set", ShellQuote(set))

@@ -94,7 +94,7 @@ func New(ctx context.Context, f *Options) (*Search, error) {
 	if f.From != "" {
 		o.Versions = []string{q.component + "=" + f.To}
 	}
-	p, err := lookup.Plan(ctx, drills.ScenarioPrefix+q.scenario.Name(), o)
+	p, err := lookup.Plan(ctx, drills.ScenarioPrefix+q.scenario.Name, o)
 	if err != nil {
 		return nil, err
 	}

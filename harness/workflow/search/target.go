@@ -47,15 +47,15 @@ func modeledBy[R any](rulesFor func(string) (R, bool)) func(string) bool {
 func targetFor(o plan.Overrides) target {
 	switch {
 	case o.Deployment != "":
-		return workloadTarget(scripted.DeploymentScenario{})
+		return workloadTarget(scripted.DeploymentScenario.Erase())
 	case o.StatefulSet != "":
-		return workloadTarget(scripted.StatefulSetScenario{})
+		return workloadTarget(scripted.StatefulSetScenario.Erase())
 	}
 	return rolloutTarget()
 }
 
 func rolloutTarget() target {
-	q := target{scenario: rollout.Scenario{}, component: scenario.ArgoRollouts, title: "Argo Rollouts",
+	q := target{scenario: rollout.Scenario.Erase(), component: scenario.ArgoRollouts, title: "Argo Rollouts",
 		all: rolloutsearch.DefaultLimits(), defaults: rolloutsearch.DefaultLimits(), exampleGuard: runner.Overload, find: findInRollout}
 	q.all[runner.Missing] = runner.MissingLimit
 	q.isModeled = modeledBy(rollouts.RulesFor)
@@ -122,7 +122,7 @@ func findInWorkload(ctx context.Context, s *Search) Result {
 	}
 	result := search.Run(ctx, s.MaxMoves)
 	out := Result{Moves: result.Moves, States: result.States, Complete: result.Exhausted, Faults: []Fault{}}
-	if key, err := scenario.Evaluate(s.scenario, scenario.Input{Params: s.params, Versions: s.cell.Versions}); err == nil {
+	if key, err := scenario.Evaluate(s.scenario, s.params, scenario.Input{Versions: s.cell.Versions}); err == nil {
 		out.Notes = key.Notes
 	}
 	for _, f := range result.Found {

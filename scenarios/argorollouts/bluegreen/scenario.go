@@ -49,21 +49,17 @@ const (
 	ApprovalTimed  = "seconds"
 )
 
-// Scenario implements blue-green.
-type Scenario struct{ runner.Base }
+// Scenario defines blue-green.
+var Scenario = runner.Define(scenario.Definition[*Params]{
+	Name:    "blue-green",
+	Summary: "update, abort, supersede or roll back a blue-green Rollout: when does the active Service move, and who approved it?",
 
-func (Scenario) Name() string { return "blue-green" }
+	Defaults: defaultParams,
+	// Needs requires pods whose readiness the script controls.
+	Needs: scenario.Always[*Params](cluster.Capabilities{cluster.ScriptedReadiness}),
+})
 
-func (Scenario) Summary() string {
-	return "update, abort, supersede or roll back a blue-green Rollout: when does the active Service move, and who approved it?"
-}
-
-// Needs requires pods whose readiness the script controls.
-func (Scenario) Needs(any) cluster.Capabilities {
-	return cluster.Capabilities{cluster.ScriptedReadiness}
-}
-
-func (Scenario) Defaults() any {
+func defaultParams() *Params {
 	return &Params{
 		Variant: VariantUpdate, Replicas: 4, PreviewReplicaCount: 1, Approval: ApprovalManual, AutoPromotionSeconds: 8,
 		ScaleDownDelay: 20, AbortScaleDownDelay: 10, Quiet: scenario.Duration(10 * time.Second),

@@ -7,6 +7,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
@@ -27,17 +28,17 @@ const (
 	RetryAfter  = "after"
 )
 
-// AbortScenario implements canary-abort: it aborts an update, optionally while pods are unready,
+// AbortScenario defines canary-abort: it aborts an update, optionally while pods are unready,
 // and optionally retries it.
-type AbortScenario struct{ Base }
+var AbortScenario = runner.Define(scenario.Definition[*AbortParams]{
+	Name:    "canary-abort",
+	Summary: "abort a canary update, with pods missing or not, and retry it: who carries the traffic meanwhile?",
 
-func (AbortScenario) Name() string { return "canary-abort" }
+	Guards:   Guards(),
+	Defaults: defaultAbortParams,
+})
 
-func (AbortScenario) Summary() string {
-	return "abort a canary update, with pods missing or not, and retry it: who carries the traffic meanwhile?"
-}
-
-func (AbortScenario) Defaults() any {
+func defaultAbortParams() *AbortParams {
 	return &AbortParams{Params: DefaultParams(), AbortDelay: 5, Retry: RetryNone}
 }
 

@@ -29,19 +29,21 @@ const (
 	LoadWhileFinishing = "finishing"
 )
 
-// AutoscaledScenario implements canary-autoscaled: a HorizontalPodAutoscaler scales the Rollout
+// AutoscaledScenario defines canary-autoscaled: a HorizontalPodAutoscaler scales the Rollout
 // during a canary update.
-type AutoscaledScenario struct{ Base }
+var AutoscaledScenario = runner.Define(scenario.Definition[*AutoscaledParams]{
+	Name:    "canary-autoscaled",
+	Summary: "an autoscaler scales a Rollout in the middle of a canary update: does the traffic move before the pods are there?",
 
-func (AutoscaledScenario) Name() string { return "canary-autoscaled" }
+	Guards:           autoscaledGuardDescriptions(),
+	Defaults:         defaultAutoscaledParams,
+	Script:           (*AutoscaledParams).runScript,
+	ExpectedDuration: (*AutoscaledParams).expectedDuration,
+})
 
-func (AutoscaledScenario) Summary() string {
-	return "an autoscaler scales a Rollout in the middle of a canary update: does the traffic move before the pods are there?"
-}
-
-// Defaults returns loads that put each pod at 95 % of the HPA target, both before the change and
-// after scaling.
-func (AutoscaledScenario) Defaults() any {
+// defaultAutoscaledParams returns loads that put each pod at 95 % of the HPA target, both before
+// the change and after scaling.
+func defaultAutoscaledParams() *AutoscaledParams {
 	p := &AutoscaledParams{Params: DefaultParams(), MinReplicas: 1, MaxReplicas: 40, Load: 950, NewLoad: 1520, When: LoadWhilePaused}
 	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(30),
 		rolloutspec.PauseIndefinitely()}
@@ -109,8 +111,8 @@ func (p *AutoscaledParams) Check(on runner.Environment) error {
 // measured in real runs.
 const hpaSetupTime = 20 * time.Second
 
-func (AutoscaledScenario) ExpectedDuration(params any) time.Duration {
-	return estimateHPADuration(params.(*AutoscaledParams).Plan(runner.NewEnvironment(scenario.Input{})))
+func (p *AutoscaledParams) expectedDuration() time.Duration {
+	return estimateHPADuration(p.Plan(runner.NewEnvironment(scenario.Input{})))
 }
 
 // estimateHPADuration returns the plan's duration plus half an HPA sync period before each command

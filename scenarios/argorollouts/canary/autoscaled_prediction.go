@@ -24,9 +24,9 @@ const (
 
 const excessDescription = "replicas above those that the greater of both loads needs; by default none"
 
-// Guards returns the canary guards and the guard on excess replicas.
-func (s AutoscaledScenario) Guards() map[string]string {
-	out := s.Base.Guards()
+// autoscaledGuardDescriptions returns the canary guards and the guard on excess replicas.
+func autoscaledGuardDescriptions() map[string]string {
+	out := Guards()
 	out[ExcessReplicas] = excessDescription
 	return out
 }

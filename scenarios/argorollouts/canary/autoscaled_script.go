@@ -22,9 +22,9 @@ type hpaScript struct {
 	readings autoscaling.ExternalMetricsStub
 }
 
-// Script deploys v1, creates the HPA and applies the planned moves.
-func (AutoscaledScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	s := &hpaScript{AutoscaledParams: params.(*AutoscaledParams), Executor: runner.NewExecutor(params, st),
+// runScript deploys v1, creates the HPA and applies the planned moves.
+func (p *AutoscaledParams) runScript(ctx context.Context, st *driver.Driver) error {
+	s := &hpaScript{AutoscaledParams: p, Executor: runner.NewExecutor(p, st),
 		readings: autoscaling.ExternalMetricsStub{Driver: st}}
 	s.SendOverride = s.sendMove
 	return s.readings.RunWith(ctx, s.Load, func(ctx context.Context) error {

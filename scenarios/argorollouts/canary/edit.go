@@ -25,17 +25,16 @@ const (
 	EditReplicas = "replicas"
 )
 
-// EditScenario implements canary-steps-edited: it edits the steps or the replica count while the
+// EditScenario defines canary-steps-edited: it edits the steps or the replica count while the
 // canary is paused.
-type EditScenario struct{ runner.Base }
+var EditScenario = runner.Define(scenario.Definition[*EditParams]{
+	Name:    "canary-steps-edited",
+	Summary: "edit the steps or the replicas of a canary while it is paused: what becomes of its weight and pods?",
 
-func (EditScenario) Name() string { return "canary-steps-edited" }
+	Defaults: defaultEditParams,
+})
 
-func (EditScenario) Summary() string {
-	return "edit the steps or the replicas of a canary while it is paused: what becomes of its weight and pods?"
-}
-
-func (EditScenario) Defaults() any {
+func defaultEditParams() *EditParams {
 	return &EditParams{
 		CanaryParams: runner.DefaultCanaryParams(), Edit: EditSteps, NewReplicas: 6,
 		NewSteps: rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(100)},

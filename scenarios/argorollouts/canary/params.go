@@ -14,13 +14,11 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Base implements the shared methods of scenarios whose parameters embed Params.
-type Base struct{ runner.Base }
-
 var defaultGuards = runner.GuardSet{{Name: runner.Overload, Metric: runner.Overload},
 	{Name: runner.Missing, Metric: runner.MissingPercent}, {Name: "nowhere", Metric: runner.NoReadyPodTraffic}}
 
-func (Base) Guards() map[string]string { return defaultGuards.Descriptions() }
+// Guards describes the guards of scenarios whose parameters embed Params.
+func Guards() map[string]string { return defaultGuards.Descriptions() }
 
 // Params holds the parameters shared by the scenarios that are built on a Timeline.
 type Params struct {

@@ -7,6 +7,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
@@ -30,17 +31,17 @@ const (
 // progressAbortDelay is the Rollout's abortScaleDownDelaySeconds.
 const progressAbortDelay = 5
 
-// ProgressScenario implements canary-progress: some pods of an update stay unready. It shows when
+// ProgressScenario defines canary-progress: some pods of an update stay unready. It shows when
 // the update proceeds anyway, when it times out, and which events the controller logs.
-type ProgressScenario struct{ Base }
+var ProgressScenario = runner.Define(scenario.Definition[*ProgressParams]{
+	Name:    "canary-progress",
+	Summary: "not all pods of a canary update become ready: replicaProgressThreshold and the progress deadline",
 
-func (ProgressScenario) Name() string { return "canary-progress" }
+	Guards:   Guards(),
+	Defaults: defaultProgressParams,
+})
 
-func (ProgressScenario) Summary() string {
-	return "not all pods of a canary update become ready: replicaProgressThreshold and the progress deadline"
-}
-
-func (ProgressScenario) Defaults() any {
+func defaultProgressParams() *ProgressParams {
 	return &ProgressParams{Params: DefaultParams(), Deadline: 8, Ready: 3, Threshold: ThresholdNone}
 }
 

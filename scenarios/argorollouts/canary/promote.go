@@ -3,6 +3,7 @@ package canary
 import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
@@ -29,17 +30,17 @@ var promoteCommands = map[string]rollouts.MoveKind{
 	"skip-all": rollouts.ActSkipAll,
 }
 
-// PromoteScenario implements canary-promote: it sends one of the kubectl plugin's promote commands
+// PromoteScenario defines canary-promote: it sends one of the kubectl plugin's promote commands
 // at a chosen point of an update.
-type PromoteScenario struct{ Base }
+var PromoteScenario = runner.Define(scenario.Definition[*PromoteParams]{
+	Name:    "canary-promote",
+	Summary: "promote a canary update, paused or not: does the traffic wait for the pods?",
 
-func (PromoteScenario) Name() string { return "canary-promote" }
+	Guards:   Guards(),
+	Defaults: defaultPromoteParams,
+})
 
-func (PromoteScenario) Summary() string {
-	return "promote a canary update, paused or not: does the traffic wait for the pods?"
-}
-
-func (PromoteScenario) Defaults() any {
+func defaultPromoteParams() *PromoteParams {
 	p := &PromoteParams{Params: DefaultParams(), Command: "promote", When: PromoteWhilePaused, AbortDelay: 5}
 	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(60),
 		rolloutspec.PauseIndefinitely()}

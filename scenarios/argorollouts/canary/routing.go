@@ -40,17 +40,16 @@ const (
 // RoutesOmitted is the value of RoutingParams.Routes for a Rollout that lists no routes.
 const RoutesOmitted = "omitted"
 
-// RoutingScenario implements canary-routing: it checks canary weights with an unlisted route, two
+// RoutingScenario defines canary-routing: it checks canary weights with an unlisted route, two
 // VirtualServices, a managed header route, or an edit by another client.
-type RoutingScenario struct{ runner.Base }
+var RoutingScenario = runner.Define(scenario.Definition[*RoutingParams]{
+	Name:    "canary-routing",
+	Summary: "one named route, two VirtualServices, a managed route, an edit by somebody else: does a canary's weight arrive?",
 
-func (RoutingScenario) Name() string { return "canary-routing" }
+	Defaults: defaultRoutingParams,
+})
 
-func (RoutingScenario) Summary() string {
-	return "one named route, two VirtualServices, a managed route, an edit by somebody else: does a canary's weight arrive?"
-}
-
-func (RoutingScenario) Defaults() any {
+func defaultRoutingParams() *RoutingParams {
 	c := runner.DefaultCanaryParams()
 	c.Replicas = 4
 	return &RoutingParams{CanaryParams: c, Routes: "listed", VirtualServices: 1, Header: HeaderRouteNone,

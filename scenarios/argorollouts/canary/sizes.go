@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
@@ -15,18 +16,18 @@ type SizesParams struct {
 	MaxUnavailable int `json:"maxUnavailable" min:"-1" max:"200" unset:"-1" doc:"pods below the replicas that the basic canary may lack; -1 leaves it unset, that is 25 %"`
 }
 
-// SizesScenario implements canary-sizes: it runs an update through all steps and checks the
+// SizesScenario defines canary-sizes: it runs an update through all steps and checks the
 // ReplicaSet sizes that result from the weight, setCanaryScale, minPodsPerReplicaSet, maxSurge and
 // maxUnavailable.
-type SizesScenario struct{ Base }
+var SizesScenario = runner.Define(scenario.Definition[*SizesParams]{
+	Name:    "canary-sizes",
+	Summary: "how many pods each version has at each step of a canary update, with and without traffic routing",
 
-func (SizesScenario) Name() string { return "canary-sizes" }
+	Guards:   Guards(),
+	Defaults: defaultSizesParams,
+})
 
-func (SizesScenario) Summary() string {
-	return "how many pods each version has at each step of a canary update, with and without traffic routing"
-}
-
-func (SizesScenario) Defaults() any {
+func defaultSizesParams() *SizesParams {
 	p := &SizesParams{Params: DefaultParams(), MaxSurge: -1, MaxUnavailable: -1}
 	p.MinPodsPerReplicaSet = 2
 	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(5), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(50),

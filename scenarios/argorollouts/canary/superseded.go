@@ -28,17 +28,16 @@ const (
 	SupersededStableDegraded = "degraded"
 )
 
-// SupersededScenario implements canary-superseded: while a canary is paused, it deploys a third
+// SupersededScenario defines canary-superseded: while a canary is paused, it deploys a third
 // version or the first one again, optionally with unready stable pods.
-type SupersededScenario struct{ runner.Base }
+var SupersededScenario = runner.Define(scenario.Definition[*SupersededParams]{
+	Name:    "canary-superseded",
+	Summary: "a third version, or the first again, while a canary is paused: who gets its traffic meanwhile?",
 
-func (SupersededScenario) Name() string { return "canary-superseded" }
+	Defaults: defaultSupersededParams,
+})
 
-func (SupersededScenario) Summary() string {
-	return "a third version, or the first again, while a canary is paused: who gets its traffic meanwhile?"
-}
-
-func (SupersededScenario) Defaults() any {
+func defaultSupersededParams() *SupersededParams {
 	return &SupersededParams{CanaryParams: runner.DefaultCanaryParams(), Variant: SupersededByV3,
 		Quiet: scenario.Duration(10 * time.Second)}
 }

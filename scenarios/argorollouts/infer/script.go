@@ -183,7 +183,7 @@ func (o snapshot) params() (*rollout.Params, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := rollout.Scenario{}.Defaults().(*rollout.Params)
+	p := rollout.Scenario.Defaults()
 	p.Script = nil
 	return p, rolloutspec.LoadFromCluster(p, f)
 }

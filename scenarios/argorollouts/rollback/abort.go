@@ -23,17 +23,16 @@ const (
 	EscapePromoteFull = "promote-full"
 )
 
-// AbortScenario implements rollback-window-abort: it sends abort or promote --full during a
+// AbortScenario defines rollback-window-abort: it sends abort or promote --full during a
 // rollback inside rollbackWindow.
-type AbortScenario struct{ Base }
+var AbortScenario = define(scenario.Definition[*AbortParams]{
+	Name:    "rollback-window-abort",
+	Summary: "abort (or promote --full) during a rollback inside rollbackWindow: does it help?",
 
-func (AbortScenario) Name() string { return "rollback-window-abort" }
+	Defaults: defaultAbortParams,
+})
 
-func (AbortScenario) Summary() string {
-	return "abort (or promote --full) during a rollback inside rollbackWindow: does it help?"
-}
-
-func (AbortScenario) Defaults() any {
+func defaultAbortParams() *AbortParams {
 	return &AbortParams{Params: DefaultParams(), Escape: EscapeAbort, AtWeight: 100}
 }
 

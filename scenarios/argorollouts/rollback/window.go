@@ -1,13 +1,14 @@
 package rollback
 
-// WindowScenario implements rollback-window: it rolls a canary Rollout back, inside rollbackWindow,
+import "reckon.dev/reckon/harness/scenario"
+
+// WindowScenario defines rollback-window: it rolls a canary Rollout back, inside rollbackWindow,
 // to a version whose ReplicaSet is scaled to zero.
-type WindowScenario struct{ Base }
+var WindowScenario = define(scenario.Definition[*Params]{
+	Name:    "rollback-window",
+	Summary: "roll a canary back inside its rollbackWindow: how much traffic do the first pods get?",
 
-func (WindowScenario) Name() string { return "rollback-window" }
+	Defaults: defaultParams,
+})
 
-func (WindowScenario) Summary() string {
-	return "roll a canary back inside its rollbackWindow: how much traffic do the first pods get?"
-}
-
-func (WindowScenario) Defaults() any { return new(DefaultParams()) }
+func defaultParams() *Params { return new(DefaultParams()) }

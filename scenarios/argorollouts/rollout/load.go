@@ -38,9 +38,9 @@ const (
 	usageDescription = "what a pod of the busiest version uses in the step of a load, in percent of the autoscaler's target"
 )
 
-// Guards returns the common Rollout guards and UsageGuard.
-func (s Scenario) Guards() map[string]string {
-	out := s.Base.Guards()
+// guardDescriptions returns the common Rollout guards and UsageGuard.
+func guardDescriptions() map[string]string {
+	out := runner.Guards()
 	out[UsageGuard] = usageDescription
 	return out
 }
@@ -89,10 +89,10 @@ func (l hpaSync) addTo(p *runner.RolloutPlan, limits map[string]float64, out *ju
 			Limit: judge.LimitOf(limits, UsageGuard, usageLimit), Expected: new(float64(l.busiest)), Window: runner.StepWindow(l.title)})
 }
 
-// Script applies the moves. For a load move it lets a real HPA scale the Rollout.
-func (Scenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	s := runner.NewExecutor(params, st)
-	l := params.(*Params).simulate(s.Rules, podTiming{}).hpaSync
+// executeScript applies the moves. For a load move it lets a real HPA scale the Rollout.
+func (p *Params) executeScript(ctx context.Context, st *driver.Driver) error {
+	s := runner.NewExecutor(p, st)
+	l := p.simulate(s.Rules, podTiming{}).hpaSync
 	if l == nil {
 		return s.Run(ctx)
 	}

@@ -41,7 +41,7 @@ func (p *Params) PredictGuards(version string, limits map[string]float64) ([]jud
 		scriptOnly.Live = new(*p.Live)
 		scriptOnly.Live.StopReason = ""
 	}
-	out, err := Scenario{}.Predict(scenario.Input{Params: &scriptOnly, Versions: map[string]string{scenario.ArgoRollouts: version},
+	out, err := scriptOnly.predict(scenario.Input{Versions: map[string]string{scenario.ArgoRollouts: version},
 		Guards: limits})
 	return out.Guards, err
 }

@@ -44,9 +44,9 @@ var cells = []string{
 }
 
 // paramsWith returns the scenario's defaults with the given YAML overrides.
-func paramsWith(t testing.TB, params string) any {
+func paramsWith(t testing.TB, params string) *rollout.Params {
 	t.Helper()
-	out := rollout.Scenario{}.Defaults()
+	out := rollout.Scenario.Defaults()
 	doc, err := strictyaml.Parse("params", []byte(params))
 	if err == nil {
 		err = doc.Decode(out)
@@ -60,10 +60,10 @@ func paramsWith(t testing.TB, params string) any {
 func predict(t testing.TB, params, version string) judge.Prediction {
 	t.Helper()
 	p, in := paramsWith(t, params), map[string]string{scenario.ArgoRollouts: version}
-	if err := (rollout.Scenario{}).Check(p, in); err != nil {
+	if err := rollout.Scenario.Check(p, in); err != nil {
 		t.Fatalf("%s on %s: %v", params, version, err)
 	}
-	out, err := rollout.Scenario{}.Predict(scenario.Input{Params: p, Capabilities: cluster.CapabilitiesOf(cluster.Embedded), Versions: in})
+	out, err := rollout.Scenario.Predict(p, scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.Embedded), Versions: in})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -139,9 +139,9 @@ func TestMovesAreReadAndWritten(t *testing.T) {
 		`"scale to 20 at once"`:             {rollout.ScriptMove{Details: rollout.Details{Scale: new(20), AtOnce: true}}, `"scale 20 at once"`},
 		`{"scale":20,"atOnce":true}`:        {rollout.ScriptMove{Details: rollout.Details{Scale: new(20), AtOnce: true}}, `"scale 20 at once"`},
 		`"until 25%"`:                       {rollout.ScriptMove{Details: rollout.Details{Until: new(25)}}, `"until 25"`},
-		`{"steps":[{"setWeight":5}]}`:       {paramsWith(t, `{script: [{steps: [5]}]}`).(*rollout.Params).Script[0], ""},
+		`{"steps":[{"setWeight":5}]}`:       {paramsWith(t, `{script: [{steps: [5]}]}`).Script[0], ""},
 		`{"steps":[{"pause":{}},"analysis"]}`: {paramsWith(t,
-			`{script: [{steps: [pause forever, {analysis: {}}]}]}`).(*rollout.Params).Script[0],
+			`{script: [{steps: [pause forever, {analysis: {}}]}]}`).Script[0],
 			`{"steps":[{"pause":{}},{"analysis":{}}]}`},
 	} {
 		var got rollout.ScriptMove
@@ -164,7 +164,7 @@ func TestAPercentageOfPodsIsRoundedUp(t *testing.T) {
 		"lose 80% stable": 8, "lose 25 % of stable": 3, "lose 1% stable": 1, "{lose: {percent: 100, of: stable}}": 10,
 		"lose 80% stable, regain 50% stable": 4,
 	} {
-		p := paramsWith(t, "{replicas: 10, script: ["+script+"]}").(*rollout.Params)
+		p := paramsWith(t, "{replicas: 10, script: ["+script+"]}")
 		rules, _ := rollouts.RulesFor("v1.8.2")
 		c := rollout.NewSimulation(rules, p.Model())
 		for _, m := range p.Script {
@@ -204,7 +204,7 @@ func TestSyntaxErrorsGiveLocationAndSuggestion(t *testing.T) {
 	} {
 		doc, err := strictyaml.Parse("p", []byte("script:\n"+script+"\n"))
 		if err == nil {
-			err = doc.Decode(rollout.Scenario{}.Defaults())
+			err = doc.Decode(rollout.Scenario.Defaults())
 		}
 		if err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s: error %v, want %s", script, err, want)
@@ -223,7 +223,7 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 		`{script: [update, abort, retry at once]}`:                        "script[2]: retry at once: the delay of a scale-down ends by itself after 5 s",
 		`{quiet: 1s}`: "quiet: 1s is too short, expected 5s",
 	} {
-		err := rollout.Scenario{}.Check(paramsWith(t, params), map[string]string{scenario.ArgoRollouts: "v1.8.2"})
+		err := rollout.Scenario.Check(paramsWith(t, params), map[string]string{scenario.ArgoRollouts: "v1.8.2"})
 		if err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s: error %v, want %s", params, err, want)
 		}
@@ -237,7 +237,7 @@ func TestReleasesListsControllersInScript(t *testing.T) {
 		`[restart controller]`: {""},
 		`[controller v1.9.2, update, restart controller, controller v1.8.3, controller v1.9.2]`: {"", "v1.8.3", "v1.9.2"},
 	} {
-		if got := (rollout.Scenario{}).Releases(paramsWith(t, "{script: "+script+"}"))[scenario.ArgoRollouts]; !reflect.DeepEqual(got,
+		if got := rollout.Scenario.Releases(paramsWith(t, "{script: "+script+"}"))[scenario.ArgoRollouts]; !reflect.DeepEqual(got,
 			want) {
 			t.Errorf("%s: %q, want %q", script, got, want)
 		}
@@ -278,9 +278,9 @@ func TestHintsIgnoreChangesThatMakeMovesNoOps(t *testing.T) {
 		t.Errorf("%d moves are in vain after the update is over, want 3", over.NoOpMoves)
 	}
 	params := `{steps: [10, pause forever, 25, pause forever], ` + script + `}`
-	in := scenario.Input{Params: paramsWith(t, params), Versions: map[string]string{scenario.ArgoRollouts: "v1.8.2"},
+	in := scenario.Input{Versions: map[string]string{scenario.ArgoRollouts: "v1.8.2"},
 		Capabilities: cluster.CapabilitiesOf(cluster.Embedded)}
-	for _, turn := range scenario.FindDecisiveParams(rollout.Scenario{}, in, predict(t, params, "v1.8.2")) {
+	for _, turn := range scenario.FindDecisiveParams(rollout.Scenario.Erase(), paramsWith(t, params), in, predict(t, params, "v1.8.2")) {
 		if turn.Alternative == "[10, pause forever, 25]" {
 			t.Errorf("%+v", turn)
 		}

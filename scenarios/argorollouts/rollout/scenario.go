@@ -50,27 +50,25 @@ func (s Script) endsAnalyses() bool {
 	return slices.ContainsFunc(s, func(m ScriptMove) bool { return m.Keyword == MoveAnalysisSucceeds || m.Keyword == MoveAnalysisFails })
 }
 
-// Scenario implements the rollout scenario.
-type Scenario struct{ runner.Base }
+// Scenario defines the rollout scenario.
+var Scenario = runner.Define(scenario.Definition[*Params]{
+	Name:    "rollout",
+	Summary: "write down what happens to a Rollout, move by move: what does the controller make of it, and is it safe?",
 
-var (
-	_ scenario.Scenario       = Scenario{}
-	_ scenario.GuardProvider  = Scenario{}
-	_ scenario.Upgrader       = Scenario{}
-	_ scenario.QuickPredictor = Scenario{}
-)
+	Guards:         guardDescriptions(),
+	Defaults:       defaultParams,
+	Needs:          (*Params).needs,
+	Predict:        (*Params).predict,
+	PredictQuickly: (*Params).predictQuickly,
+	Script:         (*Params).executeScript,
+	Releases:       (*Params).releasesByComponent,
+})
 
-func (Scenario) Name() string { return "rollout" }
-
-func (Scenario) Summary() string {
-	return "write down what happens to a Rollout, move by move: what does the controller make of it, and is it safe?"
-}
-
-// Releases returns the controller releases that the script starts, with "" for the initial one. It
-// returns nil if the script never stops or starts the controller.
-func (Scenario) Releases(params any) map[string][]string {
+// releasesByComponent returns the controller releases that the script starts, with "" for the
+// initial one. It returns nil if the script never stops or starts the controller.
+func (p *Params) releasesByComponent() map[string][]string {
 	var out []string
-	for _, move := range params.(*Params).Script {
+	for _, move := range p.Script {
 		if move.AffectsController() {
 			out = append(out, move.Controller)
 		}
@@ -83,16 +81,16 @@ func (Scenario) Releases(params any) map[string][]string {
 	return map[string][]string{scenario.ArgoRollouts: append([]string{""}, slices.Compact(later)...)}
 }
 
-// Needs requires pods whose readiness the script controls, and a service mesh if the Rollout uses
+// needs requires pods whose readiness the script controls, and a service mesh if the Rollout uses
 // traffic routing.
-func (Scenario) Needs(params any) cluster.Capabilities {
-	if rollouts.Routing(params.(*Params).Routing) == rollouts.RoutingNone {
+func (p *Params) needs() cluster.Capabilities {
+	if rollouts.Routing(p.Routing) == rollouts.RoutingNone {
 		return cluster.Capabilities{cluster.ScriptedReadiness}
 	}
 	return cluster.Capabilities{cluster.ScriptedReadiness, cluster.Mesh}
 }
 
-func (Scenario) Defaults() any {
+func defaultParams() *Params {
 	c := runner.DefaultCanaryParams()
 	return &Params{
 		Script: Script{{Keyword: MoveUpdate}, {Details: Details{Lose: &Pods{Pods: 3, Of: RoleCanary}}},
@@ -165,11 +163,12 @@ func (p *Params) planOf(c *Simulation) *runner.RolloutPlan {
 	return plan
 }
 
-// PredictQuickly validates the parameters and returns the claims and guards, using a single simulation.
-func (s Scenario) PredictQuickly(in scenario.Input) (judge.Prediction, error) {
-	p, on := in.Params.(*Params), runner.NewEnvironment(in)
+// predictQuickly validates the parameters and returns the claims and guards, using a single
+// simulation.
+func (p *Params) predictQuickly(in scenario.Input) (judge.Prediction, error) {
+	on := runner.NewEnvironment(in)
 	if p.Live == nil {
-		return s.Base.PredictQuickly(in)
+		return runner.PredictQuickly(p, in)
 	}
 	if err := p.Check(on); err != nil {
 		return judge.Prediction{}, err
@@ -177,13 +176,13 @@ func (s Scenario) PredictQuickly(in scenario.Input) (judge.Prediction, error) {
 	return p.predictLive(on.Version, in.Guards), nil
 }
 
-// Predict simulates the script on the model of the release under test.
-func (s Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p, version := in.Params.(*Params), in.Versions[scenario.ArgoRollouts]
+// predict simulates the script on the model of the release under test.
+func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
+	version := in.Versions[scenario.ArgoRollouts]
 	if p.Live != nil {
 		return p.predictLive(version, in.Guards), nil
 	}
-	out, err := s.Base.Predict(in)
+	out, err := runner.Predict(p, in)
 	out.Notes = append(p.productionNotes(version, in.Guards), out.Notes...)
 	return out, err
 }

@@ -91,7 +91,7 @@ func (f Fields) check() error {
 	if f == (Fields{}) {
 		return errors.New("set: expected minPodsPerReplicaSet, dynamicStableScale, rollbackWindow, scaleDownDelaySeconds or abortScaleDownDelaySeconds")
 	}
-	as := Scenario{}.Defaults()
+	as := defaultParams()
 	text, _ := json.Marshal(f)
 	return cmp.Or(json.Unmarshal(text, as), scenario.CheckBounds(as))
 }

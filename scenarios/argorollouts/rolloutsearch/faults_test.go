@@ -30,7 +30,7 @@ func allLimits() map[string]float64 {
 // paramsWith returns the scenario's defaults with the given YAML overrides.
 func paramsWith(t testing.TB, params string) *rollout.Params {
 	t.Helper()
-	out := rollout.Scenario{}.Defaults().(*rollout.Params)
+	out := rollout.Scenario.Defaults()
 	doc, err := strictyaml.Parse("params", []byte(params))
 	if err == nil {
 		err = doc.Decode(out)
@@ -131,13 +131,13 @@ func TestFoundScriptsAreValidAndPredictedUnsafe(t *testing.T) {
 			p := paramsWith(t, params)
 			for _, f := range newTarget(p, version, allLimits()).Search(t.Context(), 3).Faults {
 				p.Script = f.Script
-				in := scenario.Input{Params: p, Versions: map[string]string{scenario.ArgoRollouts: version},
+				in := scenario.Input{Versions: map[string]string{scenario.ArgoRollouts: version},
 					Capabilities: cluster.CapabilitiesOf(cluster.Embedded)}
-				if err := (rollout.Scenario{}).Check(p, in.Versions); err != nil {
+				if err := rollout.Scenario.Check(p, in.Versions); err != nil {
 					t.Errorf("%s on %s: %s: %v", params, version, f.Script, err)
 					continue
 				}
-				key, err := rollout.Scenario{}.Predict(in)
+				key, err := rollout.Scenario.Predict(p, in)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -174,7 +174,7 @@ func TestFoundScriptsAreMinimal(t *testing.T) {
 func TestSearchGuardValuesMatchPrediction(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		p := rollout.Scenario{}.Defaults().(*rollout.Params)
+		p := rollout.Scenario.Defaults()
 		p.Replicas = rapid.IntRange(1, 12).Draw(t, "replicas")
 		p.Routing = rapid.SampledFrom([]string{"services", "subsets", "none"}).Draw(t, "routing")
 		p.RollbackWindow = rapid.IntRange(0, 2).Draw(t, "rollbackWindow")
@@ -202,7 +202,7 @@ func TestSearchGuardValuesMatchPrediction(t *testing.T) {
 			return
 		}
 		p.Script = toScript(steps)
-		key, err := rollout.Scenario{}.Predict(scenario.Input{Params: p, Versions: map[string]string{scenario.ArgoRollouts: version},
+		key, err := rollout.Scenario.Predict(p, scenario.Input{Versions: map[string]string{scenario.ArgoRollouts: version},
 			Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
 		if err != nil {
 			t.Fatal(err)

@@ -23,7 +23,7 @@ func describePrediction(name, manifest string) string {
 	if err != nil {
 		return err.Error()
 	}
-	key, err := s.Predict(scenario.Input{Params: params, Versions: plan.ModelVersions(p.Cells[0].Versions),
+	key, err := s.Predict(params, scenario.Input{Versions: plan.ModelVersions(p.Cells[0].Versions),
 		Capabilities: cluster.CapabilitiesOf(p.Cells[0].Provider)})
 	if err != nil {
 		return err.Error()

@@ -149,7 +149,7 @@ func TestExpectedTimeFollowsTheParameters(t *testing.T) {
 	} {
 		p := base
 		c.change(&p)
-		if got := (rollback.Base{}).ExpectedDuration(&p) - (rollback.Base{}).ExpectedDuration(&base); got != c.longer {
+		if got := rollback.WindowScenario.ExpectedDuration(&p) - rollback.WindowScenario.ExpectedDuration(&base); got != c.longer {
 			t.Errorf("%s: %s longer, want %s", name, got, c.longer)
 		}
 	}

@@ -62,9 +62,9 @@ type Executor struct {
 	pendingDelay time.Duration
 }
 
-// NewExecutor plans params, which must be a DrillParams, and returns an executor for the plan.
-func NewExecutor(params any, st *driver.Driver) *Executor {
-	return &Executor{RolloutPlan: planOf(scenario.Input{Params: params, Capabilities: st.Capabilities, Versions: st.Versions}),
+// NewExecutor plans params and returns an executor for the plan.
+func NewExecutor(params DrillParams, st *driver.Driver) *Executor {
+	return &Executor{RolloutPlan: params.Plan(NewEnvironment(scenario.Input{Capabilities: st.Capabilities, Versions: st.Versions})),
 		Stage: st, controllerVersion: st.Versions[scenario.ArgoRollouts]}
 }
 

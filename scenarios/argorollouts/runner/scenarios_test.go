@@ -44,12 +44,18 @@ func eachScenario(t *testing.T, test func(*testing.T, scenario.Scenario)) {
 	}
 }
 
+// testInput is a scenario's parameters together with its other input.
+type testInput struct {
+	Params any
+	scenario.Input
+}
+
 // input returns a scenario's defaults with the given YAML overrides.
-func input(t testing.TB, s scenario.Scenario, version string, params ...string) scenario.Input {
+func input(t testing.TB, s scenario.Scenario, version string, params ...string) testInput {
 	t.Helper()
-	in := scenario.Input{Params: s.Defaults(), Capabilities: cluster.CapabilitiesOf(cluster.Embedded),
-		Versions: map[string]string{scenario.ArgoRollouts: version, scenario.Kubernetes: "v1.34.2"}}
-	if s.Name() == "upgrade-mid-flight" {
+	in := testInput{s.Defaults(), scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.Embedded),
+		Versions: map[string]string{scenario.ArgoRollouts: version, scenario.Kubernetes: "v1.34.2"}}}
+	if s.Name == "upgrade-mid-flight" {
 		params = append([]string{upgradePaths[version]}, params...)
 	}
 	for _, text := range params {
@@ -65,9 +71,9 @@ func input(t testing.TB, s scenario.Scenario, version string, params ...string) 
 }
 
 // predict returns the prediction for in. It fails the test if the parameters are rejected.
-func predict(t testing.TB, s scenario.Scenario, in scenario.Input) judge.Prediction {
+func predict(t testing.TB, s scenario.Scenario, in testInput) judge.Prediction {
 	t.Helper()
-	key, err := s.Predict(in)
+	key, err := s.Predict(in.Params, in.Input)
 	if refusal := s.Check(in.Params, in.Versions); err != nil || refusal != nil {
 		t.Fatalf("%+v: %v, %v", in.Params, refusal, err)
 	}
@@ -91,7 +97,7 @@ func text(p judge.Prediction) string {
 func TestPredictionsMatchGoldenFiles(t *testing.T) {
 	eachScenario(t, func(t *testing.T, s scenario.Scenario) {
 		var b strings.Builder
-		for _, cell := range cells[s.Name()] {
+		for _, cell := range cells[s.Name] {
 			keys, of := []string{}, map[string][]string{}
 			for _, version := range versions {
 				key := text(predict(t, s, input(t, s, version, cell)))
@@ -104,14 +110,14 @@ func TestPredictionsMatchGoldenFiles(t *testing.T) {
 				fmt.Fprintf(&b, "  %s\n%s", strings.Join(of[key], " "), key)
 			}
 		}
-		for _, cell := range rejectedCells[s.Name()] {
+		for _, cell := range rejectedCells[s.Name] {
 			in := input(t, s, "v1.8.2", cell)
 			err := s.Check(in.Params, in.Versions)
 			if fmt.Fprintf(&b, "{%s}\n  refused: %v\n", cell, err); err == nil {
 				t.Errorf("%s is accepted", cell)
 			}
 		}
-		golden.Check(t, s.Name()+".golden", []byte(b.String()))
+		golden.Check(t, s.Name+".golden", []byte(b.String()))
 	})
 }
 
@@ -119,7 +125,7 @@ func TestPredictionsMatchGoldenFiles(t *testing.T) {
 // cites a source, and that parameters predict the same after a JSON round trip.
 func TestPredictionsAreWellFormed(t *testing.T) {
 	eachScenario(t, func(t *testing.T, s scenario.Scenario) {
-		for _, cell := range cells[s.Name()] {
+		for _, cell := range cells[s.Name] {
 			for _, version := range append([]string{unknownRelease}, versions...) {
 				in, name := input(t, s, version, cell), cell+" on "+version
 				key := predict(t, s, in)
@@ -138,8 +144,8 @@ func TestPredictionsAreWellFormed(t *testing.T) {
 func TestAcceptedParametersCanBeJudged(t *testing.T) {
 	eachScenario(t, func(t *testing.T, s scenario.Scenario) {
 		rapid.Check(t, func(rt *rapid.T) {
-			params := rapid.SliceOfN(rapid.SampledFrom(cells[s.Name()]), 1, 3).Draw(rt, "cells")
-			if s.Name() != "blue-green" && rapid.Bool().Draw(rt, "other steps") {
+			params := rapid.SliceOfN(rapid.SampledFrom(cells[s.Name]), 1, 3).Draw(rt, "cells")
+			if s.Name != "blue-green" && rapid.Bool().Draw(rt, "other steps") {
 				step := rapid.SampledFrom([]string{"0", "10", "50", "100", "pause", "pause forever",
 					"{setCanaryScale: {replicas: 3}}", "{setCanaryScale: {matchTrafficWeight: true}}"})
 				params = append(params,

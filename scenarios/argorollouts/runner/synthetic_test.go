@@ -23,8 +23,8 @@ type obj = map[string]any
 
 const hashLabel = "rollouts-pod-template-hash"
 
-func planOf(in scenario.Input) *runner.RolloutPlan {
-	return in.Params.(runner.DrillParams).Plan(runner.NewEnvironment(in))
+func planOf(in testInput) *runner.RolloutPlan {
+	return in.Params.(runner.DrillParams).Plan(runner.NewEnvironment(in.Input))
 }
 
 // syntheticRecording is the recording of a controller that behaves exactly as planned. Records are
@@ -163,7 +163,7 @@ func (tp *syntheticRecording) verdict(t testing.TB, key judge.Prediction) judge.
 // release's prediction.
 func TestSimulatedRecordingSatisfiesPrediction(t *testing.T) {
 	eachScenario(t, func(t *testing.T, s scenario.Scenario) {
-		for _, cell := range cells[s.Name()] {
+		for _, cell := range cells[s.Name] {
 			var wrong judge.Prediction
 			for _, version := range versions {
 				in := input(t, s, version, cell)

@@ -49,22 +49,21 @@ const (
 	StopByKill     = "kill"
 )
 
-// Scenario implements upgrade-mid-flight.
-type Scenario struct{ canary.Base }
+// Scenario defines upgrade-mid-flight.
+var Scenario = runner.Define(scenario.Definition[*Params]{
+	Name:    "upgrade-mid-flight",
+	Summary: "replace the controller by another version while a canary scales, pauses, is aborted or rolled back: who takes over what?",
 
-var (
-	_ scenario.Upgrader      = Scenario{}
-	_ scenario.LeaderElector = Scenario{}
-	_ scenario.Exclusive     = Scenario{}
-)
+	Guards:             canary.Guards(),
+	Defaults:           defaultParams,
+	Script:             (*Params).runScript,
+	ExpectedDuration:   (*Params).expectedDuration,
+	Exclusive:          (*Params).isExclusive,
+	Releases:           (*Params).releasesByComponent,
+	UsesLeaderElection: (*Params).usesLeaderElection,
+})
 
-func (Scenario) Name() string { return "upgrade-mid-flight" }
-
-func (Scenario) Summary() string {
-	return "replace the controller by another version while a canary scales, pauses, is aborted or rolled back: who takes over what?"
-}
-
-func (Scenario) Defaults() any {
+func defaultParams() *Params {
 	p := &Params{
 		From: "v1.8.3", To: "v1.9.2", When: WhenPaused, At: StopWhenIdle, How: StopGracefully, Meanwhile: true,
 		Downtime: scenario.Duration(3 * time.Second),
@@ -75,17 +74,17 @@ func (Scenario) Defaults() any {
 	return p
 }
 
-// Releases returns the old and the new controller release. They are the same for a restart.
-func (Scenario) Releases(params any) map[string][]string {
-	p := params.(*Params)
+// releasesByComponent returns the old and the new controller release. They are the same for a
+// restart.
+func (p *Params) releasesByComponent() map[string][]string {
 	return scenario.RolloutsUpgradePath(p.From, p.To)
 }
 
-func (Scenario) UsesLeaderElection(params any) bool { return params.(*Params).Election }
+func (p *Params) usesLeaderElection() bool { return p.Election }
 
-// Exclusive reports whether the run needs its own cluster. It does with leader election, because
+// isExclusive reports whether the run needs its own cluster. It does with leader election, because
 // the Lease is outside the run's namespace.
-func (Scenario) Exclusive(params any) bool { return params.(*Params).Election }
+func (p *Params) isExclusive() bool { return p.Election }
 
 // Check validates the parameters. It rejects at: write for cases in which no weight is about to be
 // written.
@@ -114,11 +113,10 @@ func (p *Params) Check(on runner.Environment) error {
 	return nil
 }
 
-// ExpectedDuration returns the estimated duration of the update plus the controller upgrade.
-func (s Scenario) ExpectedDuration(params any) time.Duration {
+// expectedDuration returns the estimated duration of the update plus the controller upgrade.
+func (p *Params) expectedDuration() time.Duration {
 	const change = 10 * time.Second
-	p := params.(*Params)
-	d := s.Base.ExpectedDuration(p) + change + p.Downtime.Std()
+	d := runner.ExpectedDuration(p) + change + p.Downtime.Std()
 	if p.Election {
 		d += leaseDuration + maxRetryInterval
 	}

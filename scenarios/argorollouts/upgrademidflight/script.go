@@ -13,10 +13,9 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Script starts the update under the old controller, replaces the controller, and completes the
+// runScript starts the update under the old controller, replaces the controller, and completes the
 // update.
-func (Scenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	p := params.(*Params)
+func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	s := &upgradeScript{Executor: runner.NewExecutor(p, st), p: p}
 	// install the newer CRDs first, as a cluster has them during any switch between the two
 	// releases

@@ -128,14 +128,14 @@ func verdict(t *testing.T, e events) judge.Verdict {
 		e.scale(tp)
 	})
 	tp.step(stepPromote, "")
-	params := Scenario{}.Defaults().(*Params)
+	params := Scenario.Defaults()
 	params.Inventory = &Inventory{Members: []InventoryEntry{
 		{Namespace: "n", Name: "calm", Location: "a.yaml:1", Strategy: e.strategy, UpgradeTraits: rollouts.UpgradeTraits{Updated: true}},
 		{Namespace: "n", Name: "other", Location: "a.yaml:5", UpgradeTraits: rollouts.UpgradeTraits{Updated: true}},
 		{Namespace: "n", Name: "redone", Location: "a.yaml:9",
 			UpgradeTraits: rollouts.UpgradeTraits{Updated: true, AntiAffinity: rollouts.AntiAffinityPreferred}},
 	}}
-	p, err := Scenario{}.Predict(scenario.Input{Params: params, Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
+	p, err := Scenario.Predict(params, scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
 	if err != nil {
 		t.Fatal(err)
 	}

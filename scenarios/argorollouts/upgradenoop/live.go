@@ -16,7 +16,7 @@ import (
 // ParamsForLiveRollouts returns the parameters for Rollouts that exist on a user's cluster, where
 // the user replaces the controller.
 func ParamsForLiveRollouts(all []*unstructured.Unstructured, from, to string) (*Params, error) {
-	p := Scenario{}.Defaults().(*Params)
+	p := defaultParams()
 	p.From, p.To, p.Live = from, to, true
 	updated, paused := map[string]bool{}, map[string]bool{}
 	for _, o := range all { // read the status first, because manifest.NewSet drops it

@@ -101,8 +101,8 @@ func predictDocs(t *testing.T, docs ...string) judge.Prediction {
 	if err := os.WriteFile(file, []byte(strings.Join(docs, "\n---\n")), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out, err := Scenario{}.Predict(scenario.Input{Params: plannedParams(t, func(p *Params) { p.ManifestPath = file }),
-		Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
+	out, err := Scenario.Predict(plannedParams(t, func(p *Params) { p.ManifestPath = file }),
+		scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,18 +31,18 @@ const maxIdleWrites = 5
 // one claim.
 const maxIndividualClaims = 100
 
-// Predict returns the upgrade's predicted effect on each Rollout.
-func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := *in.Params.(*Params)
+// predict returns the upgrade's predicted effect on each Rollout.
+func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
+	p = new(*p) // the caller's parameters must not change
 	if p.Inventory == nil && p.ManifestPath != "" {
 		return judge.Prediction{}, bulkapply.ErrNoInventory
 	}
 	if p.Inventory == nil {
-		if err := (Scenario{}).Load(&p, noDirectory); err != nil {
+		if err := p.loadFiles(noDirectory); err != nil {
 			return judge.Prediction{}, err
 		}
 	}
-	k := newPredictor(&p)
+	k := newPredictor(p)
 	out := judge.Prediction{
 		Model: "rollouts " + string(k.from) + " and " + string(k.to), Claims: k.claims(), Guards: k.guards(in.Guards),
 		Definitions: definitions(), Computed: k.computed, Tables: k.tables(), TablesFirst: true, Notes: k.notes(),

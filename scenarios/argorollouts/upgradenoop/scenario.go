@@ -27,38 +27,33 @@ type Params struct {
 	Live bool `json:"found,omitempty" derived:"yes"`
 }
 
-// Scenario implements upgrade-noop.
-type Scenario struct{}
+// Scenario defines upgrade-noop.
+var Scenario = scenario.Definition[*Params]{
+	Name:    "upgrade-noop",
+	Summary: "replace the controller by another version while nothing else changes: which Rollouts does that touch?",
 
-var (
-	_ scenario.Upgrader    = Scenario{}
-	_ scenario.Loader      = Scenario{}
-	_ scenario.Clusterwide = Scenario{}
-)
-
-func (Scenario) Name() string { return "upgrade-noop" }
-
-func (Scenario) Summary() string {
-	return "replace the controller by another version while nothing else changes: which Rollouts does that touch?"
+	Guards:      map[string]string{GuardDisturbed: disturbedDescription, GuardLostFields: lostFieldsDescription},
+	Clusterwide: true,
+	Defaults:    defaultParams,
+	// Needs requires simulated pods, which become ready without their images and can be bound to any
+	// node.
+	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.ScriptedReadiness}),
+	Components:       scenario.Always[cluster.Capabilities]([]string{scenario.ArgoRollouts}),
+	Check:            (*Params).validate,
+	Predict:          (*Params).predict,
+	Script:           (*Params).runScript,
+	ExpectedDuration: (*Params).expectedDuration,
+	Releases:         (*Params).releasesByComponent,
+	Load:             (*Params).loadFiles,
 }
 
-// Needs requires simulated pods, which become ready without their images and can be bound to any
-// node.
-func (Scenario) Needs(any) cluster.Capabilities {
-	return cluster.Capabilities{cluster.ScriptedReadiness}
-}
-
-func (Scenario) Components(cluster.Capabilities) []string { return []string{scenario.ArgoRollouts} }
-
-func (Scenario) Clusterwide() bool { return true }
-
-func (Scenario) Defaults() any {
+func defaultParams() *Params {
 	return &Params{From: "v1.8.3", To: "v1.9.2", IdlePeriod: scenario.Duration(3 * time.Second), Watch: scenario.Duration(20 * time.Second)}
 }
 
-// Releases returns the old and the new controller release. They are the same for a restart.
-func (Scenario) Releases(params any) map[string][]string {
-	p := params.(*Params)
+// releasesByComponent returns the old and the new controller release. They are the same for a
+// restart.
+func (p *Params) releasesByComponent() map[string][]string {
 	return scenario.RolloutsUpgradePath(p.From, p.To)
 }
 
@@ -73,9 +68,8 @@ func (p *Params) read() (*manifest.Set, error) {
 	return manifest.Read(p.ManifestPath, defaultNamespace)
 }
 
-// Load reads the manifests and stores their Inventory in params.
-func (Scenario) Load(params any, dir func(string) string) error {
-	p := params.(*Params)
+// loadFiles reads the manifests and stores their Inventory in p.
+func (p *Params) loadFiles(dir func(string) string) error {
 	p.ManifestPath = manifest.Locate(dir("fleet"), p.ManifestPath)
 	f, err := p.read()
 	if err != nil {
@@ -85,8 +79,7 @@ func (Scenario) Load(params any, dir func(string) string) error {
 	return nil
 }
 
-func (Scenario) Check(params any, _ map[string]string) error {
-	p := params.(*Params)
+func (p *Params) validate(map[string]string) error {
 	if err := scenario.CheckRelease("from", p.From); err != nil {
 		return err
 	}
@@ -99,20 +92,15 @@ func (Scenario) Check(params any, _ map[string]string) error {
 	return nil
 }
 
-// ExpectedDuration estimates the run's duration: the script's fixed waits, plus about 100 ms each to
-// create, update and probe every Rollout.
-func (Scenario) ExpectedDuration(params any) time.Duration {
-	p := params.(*Params)
+// expectedDuration estimates the run's duration: the script's fixed waits, plus about 100 ms each
+// to create, update and probe every Rollout.
+func (p *Params) expectedDuration() time.Duration {
 	upgrades := time.Duration(len(p.upgradeSequence()))
 	members := 0
 	if p.Inventory != nil {
 		members = len(p.Inventory.Members)
 	}
 	return 30*time.Second + upgrades*(p.Watch.Std()+5*time.Second) + 4*p.IdlePeriod.Std() + time.Duration(members)*300*time.Millisecond
-}
-
-func (Scenario) Guards() map[string]string {
-	return map[string]string{GuardDisturbed: disturbedDescription, GuardLostFields: lostFieldsDescription}
 }
 
 // upgrade is one change of the controller's release.

@@ -54,10 +54,9 @@ type upgradeScript struct {
 	states    objectCache
 }
 
-// Script deploys the Rollouts under the old controller, upgrades the controller, and checks that
+// runScript deploys the Rollouts under the old controller, upgrades the controller, and checks that
 // the Rollouts still work.
-func (Scenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	p := params.(*Params)
+func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	if p.Inventory == nil {
 		return bulkapply.ErrNoInventory
 	}

@@ -16,12 +16,12 @@ import (
 // plannedParams returns the defaults with change applied, loaded and validated as planning does.
 func plannedParams(t testing.TB, change func(*Params)) *Params {
 	t.Helper()
-	p := Scenario{}.Defaults().(*Params)
+	p := Scenario.Defaults()
 	change(p)
-	if err := (Scenario{}).Load(p, noDirectory); err != nil {
+	if err := Scenario.Load(p, noDirectory); err != nil {
 		t.Fatal(err)
 	}
-	if err := (Scenario{}).Check(p, nil); err != nil {
+	if err := Scenario.Check(p, nil); err != nil {
 		t.Fatal(err)
 	}
 	return p
@@ -44,7 +44,7 @@ func TestPredictionsUseDefinedSeriesAndCiteSources(t *testing.T) {
 	t.Parallel()
 	pairs(func(name, from, to string, back bool) {
 		p := plannedParams(t, func(p *Params) { p.From, p.To, p.Back = from, to, back })
-		prediction, err := Scenario{}.Predict(scenario.Input{Params: p, Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
+		prediction, err := Scenario.Predict(p, scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -122,7 +122,7 @@ func TestReleasesAreEachVersionOnce(t *testing.T) {
 		want     []string
 	}{{"v1.8.3", "v1.9.2", []string{"v1.8.3", "v1.9.2"}}, {"v1.8.3", "v1.8.3", []string{"v1.8.3"}}} {
 		p := &Params{From: c.from, To: c.to, Back: true}
-		if got := (Scenario{}).Releases(p)[scenario.ArgoRollouts]; !slices.Equal(got, c.want) {
+		if got := Scenario.Releases(p)[scenario.ArgoRollouts]; !slices.Equal(got, c.want) {
 			t.Errorf("%+v: %v", c, got)
 		}
 	}
@@ -140,15 +140,15 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 		"paused without a fleet":      {func(p *Params) { p.Paused = true }, "paused"},
 		"no time to watch":            {func(p *Params) { p.Watch = 0 }, "watch"},
 	} {
-		p := Scenario{}.Defaults().(*Params)
+		p := Scenario.Defaults()
 		c.change(p)
-		if err, ok := cmp.Or(scenario.CheckBounds(p), (Scenario{}).Check(p, nil)).(*scenario.FieldError); !ok || err.Field != c.field {
+		if err, ok := cmp.Or(scenario.CheckBounds(p), Scenario.Check(p, nil)).(*scenario.FieldError); !ok || err.Field != c.field {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	p := Scenario{}.Defaults().(*Params)
+	p := Scenario.Defaults()
 	p.ManifestPath = "no such directory"
-	if err, ok := (Scenario{}).Load(p, noDirectory).(*scenario.FieldError); !ok || err.Field != "fleet" {
+	if err, ok := Scenario.Load(p, noDirectory).(*scenario.FieldError); !ok || err.Field != "fleet" {
 		t.Errorf("a directory that is not there: %v", err)
 	}
 }

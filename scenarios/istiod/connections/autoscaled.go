@@ -37,26 +37,30 @@ const (
 	StepStorm       = "push storm"
 )
 
-// AutoscaledScenario implements istiod-autoscaled: a push storm makes the HPA add istiod replicas
+// AutoscaledScenario defines istiod-autoscaled: a push storm makes the HPA add istiod replicas
 // and then remove them again.
-type AutoscaledScenario struct{ BaseScenario }
+var AutoscaledScenario = scenario.Definition[*AutoscaledParams]{
+	Name:    "istiod-autoscaled",
+	Summary: "a push storm scales istiod out and in again: which of the new replicas ever carry a connection?",
 
-var _ scenario.Scenario = AutoscaledScenario{}
-
-func (AutoscaledScenario) Name() string { return "istiod-autoscaled" }
-
-func (AutoscaledScenario) Summary() string {
-	return "a push storm scales istiod out and in again: which of the new replicas ever carry a connection?"
+	Guards:           GuardDescriptions(),
+	Defaults:         defaultAutoscaledParams,
+	Needs:            (*AutoscaledParams).needs,
+	Components:       scenario.Always[cluster.Capabilities]([]string{scenario.Istiod}),
+	Check:            (*AutoscaledParams).validate,
+	Predict:          (*AutoscaledParams).predict,
+	Script:           (*AutoscaledParams).runScript,
+	ExpectedDuration: (*AutoscaledParams).expectedDuration,
 }
 
-// Needs requires local processes, which the script scales to the HPA's desired count.
-func (AutoscaledScenario) Needs(params any) cluster.Capabilities {
-	return append(params.(*AutoscaledParams).MeshParams.Needs(), cluster.IstiodProcesses)
+// needs requires local processes, which the script scales to the HPA's desired count.
+func (p *AutoscaledParams) needs() cluster.Capabilities {
+	return append(p.MeshParams.Needs(), cluster.IstiodProcesses)
 }
 
-// Defaults returns parameters that scale from three replicas to six, with connections that outlast
-// the storm.
-func (AutoscaledScenario) Defaults() any {
+// defaultAutoscaledParams returns parameters that scale from three replicas to six, with
+// connections that outlast the storm.
+func defaultAutoscaledParams() *AutoscaledParams {
 	p := &AutoscaledParams{MeshParams: DefaultMeshParams(3, 300), MaxReplicas: 10, Storm: 200,
 		StormFor: scenario.Duration(20 * time.Second), Stabilize: 5}
 	p.ConnectionAge = scenario.Duration(10 * time.Minute)
@@ -64,8 +68,7 @@ func (AutoscaledScenario) Defaults() any {
 	return p
 }
 
-func (AutoscaledScenario) Check(params any, _ map[string]string) error {
-	p := params.(*AutoscaledParams)
+func (p *AutoscaledParams) validate(map[string]string) error {
 	if p.MaxReplicas <= p.Replicas {
 		return scenario.NewFieldError("maxReplicas", "%d are no more than the %d there are at the begin", p.MaxReplicas, p.Replicas)
 	}
@@ -116,8 +119,7 @@ func (p *AutoscaledParams) scaleInTime() time.Duration {
 	return p.StormFor.Std() + p.stabilizationWindow() + autoscaling.SyncPeriod
 }
 
-func (AutoscaledScenario) ExpectedDuration(params any) time.Duration {
-	p := params.(*AutoscaledParams)
+func (p *AutoscaledParams) expectedDuration() time.Duration {
 	const setUp = 20 * time.Second
 	return setUp + p.scaleInTime() + p.MeshParams.Expected(p.SettleTime(p.events()))
 }
@@ -139,9 +141,8 @@ const deployments = "deployments.apps"
 // scalePollInterval is how often the script reads the HPA's desired replica count.
 const scalePollInterval = 100 * time.Millisecond
 
-// Script creates an HPA in steady state, starts istiod and the proxies, and then runs the storm.
-func (AutoscaledScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	p := params.(*AutoscaledParams)
+// runScript creates an HPA in steady state, starts istiod and the proxies, and then runs the storm.
+func (p *AutoscaledParams) runScript(ctx context.Context, st *driver.Driver) error {
 	readings := autoscaling.ExternalMetricsStub{Driver: st}
 	if err := st.RunStep(ctx, StepStubMetrics, func(ctx context.Context) error {
 		return readings.Install(ctx, 100*p.Replicas)
@@ -243,10 +244,9 @@ const metricsStubNote = "the metrics API is a stub: the drill writes what a stor
 // seriesDesired is the series of the HPA's desired replica count.
 const seriesDesired = "replicas wanted"
 
-// Predict simulates the scenario with nominal startup times. Its claims are evaluated with the
+// predict simulates the scenario with nominal startup times. Its claims are evaluated with the
 // recorded times.
-func (AutoscaledScenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := in.Params.(*AutoscaledParams)
+func (p *AutoscaledParams) predict(in scenario.Input) (judge.Prediction, error) {
 	n, err := p.SimulateNominal(p.events())
 	if err != nil {
 		return judge.Prediction{}, err

@@ -47,13 +47,13 @@ func TestTheStormDoublesTheReplicas(t *testing.T) {
 		}, []int{3, 6, 12}, false},
 		"within the tolerance": {func(p *AutoscaledParams) { p.Storm = 105 }, []int{3}, true},
 	} {
-		p := AutoscaledScenario{}.Defaults().(*AutoscaledParams)
+		p := AutoscaledScenario.Defaults()
 		c.change(p)
 		got := p.scaleUpSizes()
 		if len(got) != len(c.up) || got[len(got)-1] != c.up[len(c.up)-1] {
 			t.Errorf("%s: %v, want %v", name, got, c.up)
 		}
-		if err := (AutoscaledScenario{}).Check(p, nil); (err != nil) != c.refuse {
+		if err := AutoscaledScenario.Check(p, nil); (err != nil) != c.refuse {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -62,7 +62,7 @@ func TestTheStormDoublesTheReplicas(t *testing.T) {
 // The longer a replica exists, the less likely it is to get no connection.
 func TestAReplicaThatStaysGetsAConnection(t *testing.T) {
 	t.Parallel()
-	p := AutoscaledScenario{}.Defaults().(*AutoscaledParams)
+	p := AutoscaledScenario.Defaults()
 	short := p.unusedProbabilities()[0]
 	p.Stabilize = -1
 	if long := p.unusedProbabilities()[0]; long >= short || short > 0.5 || math.IsNaN(long) {

@@ -181,7 +181,7 @@ const (
 	HottestReplicaGuard = "hottest-replica"
 )
 
-func guardDescriptions() map[string]string {
+func GuardDescriptions() map[string]string {
 	return map[string]string{
 		NoControlPlaneGuard: "proxies without a control plane, in percent: they go on with the configuration that they have, and no change reaches them",
 		HottestReplicaGuard: "connections of the fullest replica, by the mean of those that are Ready",
@@ -200,7 +200,7 @@ const (
 
 func (k ClaimBuilder) guards(limits map[string]float64, expected guardPeaks) []judge.Guard {
 	guard := func(id, name string, usual, expected float64) judge.Guard {
-		return judge.Guard{ID: id, Sentence: guardDescriptions()[id], Series: name, Limit: judge.LimitOf(limits, id, usual),
+		return judge.Guard{ID: id, Sentence: GuardDescriptions()[id], Series: name, Limit: judge.LimitOf(limits, id, usual),
 			Expected: &expected, Window: series.Window{From: StepSteady, To: StepWatch}}
 	}
 	return []judge.Guard{guard(NoControlPlaneGuard, noControlPlaneSeries, defaultNoControlPlaneLimit, expected.without),

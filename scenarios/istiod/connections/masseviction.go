@@ -37,21 +37,24 @@ type MassEvictionParams struct {
 // StepEvict is the step that removes the replicas.
 const StepEvict = "evict istiod"
 
-// MassEvictionScenario implements istiod-mass-eviction: most istiod replicas are removed at once
+// MassEvictionScenario defines istiod-mass-eviction: most istiod replicas are removed at once
 // and replaced. Their connections move to the survivors and stay there.
-type MassEvictionScenario struct{ BaseScenario }
+var MassEvictionScenario = scenario.Definition[*MassEvictionParams]{
+	Name:    "istiod-mass-eviction",
+	Summary: "take most replicas of istiod away at once: how uneven do the connections get, for how long, and who is without a control plane?",
 
-var _ scenario.Scenario = MassEvictionScenario{}
-
-func (MassEvictionScenario) Name() string { return "istiod-mass-eviction" }
-
-func (MassEvictionScenario) Summary() string {
-	return "take most replicas of istiod away at once: how uneven do the connections get, for how long, and who is without a control plane?"
+	Guards:           GuardDescriptions(),
+	Defaults:         defaultMassEvictionParams,
+	Needs:            (*MassEvictionParams).needs,
+	Components:       scenario.Always[cluster.Capabilities]([]string{scenario.Istiod}),
+	Check:            (*MassEvictionParams).validate,
+	Predict:          (*MassEvictionParams).predict,
+	Script:           (*MassEvictionParams).runScript,
+	ExpectedDuration: (*MassEvictionParams).expectedDuration,
 }
 
-// Needs requires local processes for SIGSTOP and delayed replacement, which a Deployment cannot do.
-func (MassEvictionScenario) Needs(params any) cluster.Capabilities {
-	p := params.(*MassEvictionParams)
+// needs requires local processes for SIGSTOP and delayed replacement, which a Deployment cannot do.
+func (p *MassEvictionParams) needs() cluster.Capabilities {
 	needs := p.MeshParams.Needs()
 	if p.How == HowStop || p.ReplacedAfter > 0 {
 		needs = append(needs, cluster.IstiodProcesses)
@@ -59,20 +62,18 @@ func (MassEvictionScenario) Needs(params any) cluster.Capabilities {
 	return needs
 }
 
-func (MassEvictionScenario) Defaults() any {
+func defaultMassEvictionParams() *MassEvictionParams {
 	return &MassEvictionParams{MeshParams: DefaultMeshParams(8, 400), Evict: 6, How: HowKill}
 }
 
-func (MassEvictionScenario) Check(params any, _ map[string]string) error {
-	p := params.(*MassEvictionParams)
+func (p *MassEvictionParams) validate(map[string]string) error {
 	if p.Evict > p.Replicas {
 		return scenario.NewFieldError("evict", "%d of %d replicas: there are not so many", p.Evict, p.Replicas)
 	}
 	return p.MeshParams.Check()
 }
 
-func (MassEvictionScenario) ExpectedDuration(params any) time.Duration {
-	p := params.(*MassEvictionParams)
+func (p *MassEvictionParams) expectedDuration() time.Duration {
 	return p.ReplacedAfter.Std() + p.MeshParams.Expected(p.SettleTime(p.events()))
 }
 
@@ -92,9 +93,8 @@ func (p *MassEvictionParams) departure() connmodel.Departure {
 	return DepartureFor(SIGTERM)
 }
 
-// Script removes the oldest replicas and waits for their replacements.
-func (MassEvictionScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	p := params.(*MassEvictionParams)
+// runScript removes the oldest replicas and waits for their replacements.
+func (p *MassEvictionParams) runScript(ctx context.Context, st *driver.Driver) error {
 	return p.MeshParams.Script(ctx, st, Action{
 		Step: StepEvict, Replicas: p.Replicas, SettleTime: p.SettleTime(p.events()),
 		Do: func(ctx context.Context, st *driver.Driver) error { return p.evict(ctx, st) },
@@ -122,10 +122,9 @@ func (p *MassEvictionParams) removalMethod(on cluster.Capabilities) string {
 	return map[string]string{HowKill: SIGKILL, HowTerminate: SIGTERM, HowEvict: SIGTERM, HowStop: SIGSTOP}[p.How]
 }
 
-// Predict simulates the scenario with nominal startup times. Its claims are evaluated with the
+// predict simulates the scenario with nominal startup times. Its claims are evaluated with the
 // recorded times.
-func (MassEvictionScenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := in.Params.(*MassEvictionParams)
+func (p *MassEvictionParams) predict(in scenario.Input) (judge.Prediction, error) {
 	n, err := p.SimulateNominal(p.events())
 	if err != nil {
 		return judge.Prediction{}, err

@@ -109,12 +109,3 @@ func (f MeshParams) Check() error {
 
 // Needs returns the cluster capabilities required to run istiod.
 func (f MeshParams) Needs() cluster.Capabilities { return cluster.Capabilities{cluster.ScriptedMesh} }
-
-// BaseScenario implements the methods that the istiod scenarios share.
-type BaseScenario struct{}
-
-// Components returns istiod as the only component.
-func (BaseScenario) Components(cluster.Capabilities) []string { return []string{scenario.Istiod} }
-
-// Guards returns the description of each guard by ID.
-func (BaseScenario) Guards() map[string]string { return guardDescriptions() }

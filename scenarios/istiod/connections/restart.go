@@ -25,31 +25,32 @@ type RestartParams struct {
 // StepRestart is the step that replaces the replicas.
 const StepRestart = "restart istiod"
 
-// RestartScenario implements istiod-restart: every istiod replica is replaced, as in a rollout
+// RestartScenario defines istiod-restart: every istiod replica is replaced, as in a rollout
 // restart or an upgrade. All connections move, and those that moved together later expire together.
-type RestartScenario struct{ BaseScenario }
+var RestartScenario = scenario.Definition[*RestartParams]{
+	Name:    "istiod-restart",
+	Summary: "replace every replica of istiod: how long are proxies without a control plane, and what comes back an age later?",
 
-var (
-	_ scenario.Scenario = RestartScenario{}
-	_ scenario.Upgrader = RestartScenario{}
-)
-
-func (RestartScenario) Name() string { return "istiod-restart" }
-
-func (RestartScenario) Summary() string {
-	return "replace every replica of istiod: how long are proxies without a control plane, and what comes back an age later?"
+	Guards:           GuardDescriptions(),
+	Defaults:         defaultRestartParams,
+	Needs:            (*RestartParams).needs,
+	Components:       scenario.Always[cluster.Capabilities]([]string{scenario.Istiod}),
+	Check:            (*RestartParams).validate,
+	Predict:          (*RestartParams).predict,
+	Script:           (*RestartParams).runScript,
+	ExpectedDuration: (*RestartParams).expectedDuration,
+	Releases:         (*RestartParams).releasesByComponent,
 }
 
-func (RestartScenario) Needs(params any) cluster.Capabilities {
-	return params.(*RestartParams).MeshParams.Needs()
+func (p *RestartParams) needs() cluster.Capabilities {
+	return p.MeshParams.Needs()
 }
 
-func (RestartScenario) Defaults() any {
+func defaultRestartParams() *RestartParams {
 	return &RestartParams{MeshParams: DefaultMeshParams(4, 300), MaxSurge: intorpercent.IntOrPercent{Value: 100, Percent: true}}
 }
 
-func (RestartScenario) Check(params any, _ map[string]string) error {
-	p := params.(*RestartParams)
+func (p *RestartParams) validate(map[string]string) error {
 	if v := scenario.ModelVersion(p.To); p.To != "" && !semver.IsValid(v) {
 		return scenario.NewFieldError("to", "%q is no version, expected one that `reckon build --list` has, or directory@version", p.To)
 	}
@@ -60,18 +61,16 @@ func (RestartScenario) Check(params any, _ map[string]string) error {
 	return p.MeshParams.Check()
 }
 
-// Releases returns the cell's istiod version and the version that replaces it, or nil for a plain
-// restart.
-func (RestartScenario) Releases(params any) map[string][]string {
-	p := params.(*RestartParams)
+// releasesByComponent returns the cell's istiod version and the version that replaces it, or nil
+// for a plain restart.
+func (p *RestartParams) releasesByComponent() map[string][]string {
 	if p.To == "" {
 		return nil
 	}
 	return map[string][]string{scenario.Istiod: {"", p.To}}
 }
 
-func (RestartScenario) ExpectedDuration(params any) time.Duration {
-	p := params.(*RestartParams)
+func (p *RestartParams) expectedDuration() time.Duration {
 	batches := (p.Replicas + p.surge() - 1) / p.surge()
 	return time.Duration(batches)*NominalStartTime + p.MeshParams.Expected(p.settleTime())
 }
@@ -93,9 +92,8 @@ func (p *RestartParams) settleTime() time.Duration { return p.Lifetime().Longest
 // echoTail extends that wave by the time the proxies needed to reconnect during the restart.
 const echoTail = 25 * time.Second
 
-// Script replaces all replicas and observes for one connection lifetime.
-func (RestartScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	p := params.(*RestartParams)
+// runScript replaces all replicas and observes for one connection lifetime.
+func (p *RestartParams) runScript(ctx context.Context, st *driver.Driver) error {
 	return p.MeshParams.Script(ctx, st, Action{
 		Step: StepRestart, Replicas: p.Replicas, SettleTime: p.settleTime(),
 		Do: func(ctx context.Context, st *driver.Driver) error {
@@ -106,10 +104,9 @@ func (RestartScenario) Script(ctx context.Context, params any, st *driver.Driver
 	})
 }
 
-// Predict simulates the scenario with nominal startup times. Its claims are evaluated with the
+// predict simulates the scenario with nominal startup times. Its claims are evaluated with the
 // recorded times.
-func (RestartScenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := in.Params.(*RestartParams)
+func (p *RestartParams) predict(in scenario.Input) (judge.Prediction, error) {
 	n, err := p.SimulateNominal(p.events())
 	if err != nil {
 		return judge.Prediction{}, err

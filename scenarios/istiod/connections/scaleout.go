@@ -24,28 +24,31 @@ type ScaleOutParams struct {
 // StepScale is the step that adds the replicas.
 const StepScale = "scale istiod out"
 
-// ScaleOutScenario implements istiod-scale-out: istiod gets more replicas, but connections move to
+// ScaleOutScenario defines istiod-scale-out: istiod gets more replicas, but connections move to
 // them only when they reach their maximum age.
-type ScaleOutScenario struct{ BaseScenario }
+var ScaleOutScenario = scenario.Definition[*ScaleOutParams]{
+	Name:    "istiod-scale-out",
+	Summary: "give istiod more replicas: when do they carry their share of the connections?",
 
-var _ scenario.Scenario = ScaleOutScenario{}
-
-func (ScaleOutScenario) Name() string { return "istiod-scale-out" }
-
-func (ScaleOutScenario) Summary() string {
-	return "give istiod more replicas: when do they carry their share of the connections?"
+	Guards:           GuardDescriptions(),
+	Defaults:         defaultScaleOutParams,
+	Needs:            (*ScaleOutParams).needs,
+	Components:       scenario.Always[cluster.Capabilities]([]string{scenario.Istiod}),
+	Check:            (*ScaleOutParams).validate,
+	Predict:          (*ScaleOutParams).predict,
+	Script:           (*ScaleOutParams).runScript,
+	ExpectedDuration: (*ScaleOutParams).expectedDuration,
 }
 
-func (ScaleOutScenario) Needs(params any) cluster.Capabilities {
-	return params.(*ScaleOutParams).MeshParams.Needs()
+func (p *ScaleOutParams) needs() cluster.Capabilities {
+	return p.MeshParams.Needs()
 }
 
-func (ScaleOutScenario) Defaults() any {
+func defaultScaleOutParams() *ScaleOutParams {
 	return &ScaleOutParams{MeshParams: DefaultMeshParams(3, 300), To: 6}
 }
 
-func (ScaleOutScenario) Check(params any, _ map[string]string) error {
-	p := params.(*ScaleOutParams)
+func (p *ScaleOutParams) validate(map[string]string) error {
 	if p.To <= p.Replicas {
 		return scenario.NewFieldError("to", "%d replicas are no more than the %d there are at the begin", p.To, p.Replicas)
 	}
@@ -55,8 +58,7 @@ func (ScaleOutScenario) Check(params any, _ map[string]string) error {
 	return p.MeshParams.Check()
 }
 
-func (ScaleOutScenario) ExpectedDuration(params any) time.Duration {
-	p := params.(*ScaleOutParams)
+func (p *ScaleOutParams) expectedDuration() time.Duration {
 	return p.GrowOver.Std() + p.MeshParams.Expected(p.SettleTime(p.events()))
 }
 
@@ -66,9 +68,8 @@ func (p *ScaleOutParams) events() []connmodel.Event {
 	return append(connmodel.Ready(ready...), connmodel.Arrive(p.Grow, 0, p.GrowOver.Std())...)
 }
 
-// Script scales istiod out and optionally adds proxies at the same time.
-func (ScaleOutScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	p := params.(*ScaleOutParams)
+// runScript scales istiod out and optionally adds proxies at the same time.
+func (p *ScaleOutParams) runScript(ctx context.Context, st *driver.Driver) error {
 	return p.MeshParams.Script(ctx, st, Action{
 		Step: StepScale, Replicas: p.To, SettleTime: p.SettleTime(p.events()),
 		Do: func(ctx context.Context, st *driver.Driver) error {
@@ -80,10 +81,9 @@ func (ScaleOutScenario) Script(ctx context.Context, params any, st *driver.Drive
 	})
 }
 
-// Predict simulates the scenario with nominal startup times. Its claims are evaluated with the
+// predict simulates the scenario with nominal startup times. Its claims are evaluated with the
 // recorded times.
-func (ScaleOutScenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := in.Params.(*ScaleOutParams)
+func (p *ScaleOutParams) predict(in scenario.Input) (judge.Prediction, error) {
 	n, err := p.SimulateNominal(p.events())
 	if err != nil {
 		return judge.Prediction{}, err

@@ -61,7 +61,7 @@ func load(t *testing.T, file string) baseline {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	b := baseline{header: r.Header, params: Scenario{}.Defaults().(*Params)}
+	b := baseline{header: r.Header, params: Scenario.Defaults()}
 	if err := json.Unmarshal(r.Header.Params, b.params); err != nil {
 		t.Fatal(err)
 	}

@@ -21,9 +21,9 @@ const MemoryGuard = "memory"
 // (manifests/charts/istio-control/istio-discovery/values.yaml, 1.31). The chart sets no limit.
 const defaultMemoryLimit = 2048 << 20 / mega
 
-// Guards returns the description of each guard by ID.
-func (Scenario) Guards() map[string]string {
-	return map[string]string{MemoryGuard: "memory of an istiod in MB, the program's own text included: what a limit of its pod has to leave room for"}
+// guardDescriptions holds the description of each guard by ID.
+var guardDescriptions = map[string]string{
+	MemoryGuard: "memory of an istiod in MB, the program's own text included: what a limit of its pod has to leave room for",
 }
 
 // Source references for the claims.
@@ -34,14 +34,14 @@ const (
 	basisHeap        = "pilot/pkg/xds/delta.go:247 (1.31): of what was sent to a connection, its names stay"
 )
 
-// Predict returns the expected counts, which follow from the script, and the expected memory use,
-// which comes from the fitted laws.
-func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
+// buildPrediction returns the expected counts, which follow from the script, and the expected
+// memory use, which comes from the fitted laws.
+func (p *Params) buildPrediction(in scenario.Input) (judge.Prediction, error) {
 	laws, err := committedLaws()
 	if err != nil && !errors.Is(err, memmodel.ErrTooFewMeasurements) {
 		return judge.Prediction{}, err
 	}
-	return in.Params.(*Params).predict(in.Guards, laws), nil
+	return p.predict(in.Guards, laws), nil
 }
 
 // memoryLaws holds the fitted formula for each memory quantity. It is nil if there are too few
@@ -147,7 +147,7 @@ func (p *Params) guard(limits map[string]float64, laws memoryLaws) judge.Guard {
 		usual = float64(p.Limit) * (1 << 20) / mega
 	}
 	g := judge.Guard{
-		ID: MemoryGuard, Sentence: Scenario{}.Guards()[MemoryGuard], Series: memoryName, Limit: judge.LimitOf(limits, MemoryGuard, usual),
+		ID: MemoryGuard, Sentence: guardDescriptions[MemoryGuard], Series: memoryName, Limit: judge.LimitOf(limits, MemoryGuard, usual),
 		Window: series.Window{From: StepStart, To: StepBurstHeap},
 	}
 	if laws != nil {

@@ -37,34 +37,28 @@ type Params struct {
 // unlimitedRequestRate is a request limit high enough to admit all proxies at once.
 const unlimitedRequestRate = 1000
 
-// Scenario implements istiod-cost.
-type Scenario struct{}
+// Scenario defines istiod-cost.
+var Scenario = scenario.Definition[*Params]{
+	Name:    "istiod-cost",
+	Summary: "connect proxies to one istiod slowly, push everything, then let all come at once: what memory and CPU does it take?",
 
-var (
-	_ scenario.Scenario      = Scenario{}
-	_ scenario.GuardProvider = Scenario{}
-)
-
-func (Scenario) Name() string { return "istiod-cost" }
-
-func (Scenario) Summary() string {
-	return "connect proxies to one istiod slowly, push everything, then let all come at once: what memory and CPU does it take?"
+	Guards:   guardDescriptions,
+	Defaults: defaultParams,
+	// Needs requires istiod as a local process, because the live heap of a pod cannot be queried.
+	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.ScriptedMesh, cluster.IstiodProcesses}),
+	Components:       scenario.Always[cluster.Capabilities]([]string{scenario.Istiod}),
+	Check:            (*Params).validate,
+	Predict:          (*Params).buildPrediction,
+	Script:           (*Params).runScript,
+	ExpectedDuration: (*Params).expectedDuration,
 }
 
-// Needs requires istiod as a local process, because the live heap of a pod cannot be queried.
-func (Scenario) Needs(any) cluster.Capabilities {
-	return cluster.Capabilities{cluster.ScriptedMesh, cluster.IstiodProcesses}
-}
-
-func (Scenario) Components(cluster.Capabilities) []string { return []string{scenario.Istiod} }
-
-func (Scenario) Defaults() any {
+func defaultParams() *Params {
 	return &Params{Connections: 200, Endpoints: 2000, PerService: 10, Namespaces: 10, Scope: ScopeAll, Ramp: 10,
 		RequestLimit: unlimitedRequestRate}
 }
 
-func (Scenario) Check(params any, _ map[string]string) error {
-	p := params.(*Params)
+func (p *Params) validate(map[string]string) error {
 	if p.Scope == ScopeNamespace && p.Namespaces == 1 {
 		return scenario.NewFieldError("scope", "with one namespace a proxy's own has all services: set namespaces to 2 or more")
 	}
@@ -114,8 +108,7 @@ const (
 	pushTime  = 10 * time.Microsecond // CPU time per connection and endpoint
 )
 
-func (Scenario) ExpectedDuration(params any) time.Duration {
-	p := params.(*Params)
+func (p *Params) expectedDuration() time.Duration {
 	l := p.load()
 	sent := time.Duration(l.Connections*l.Visible) * pushTime
 	return time.Duration(p.services())*writeTime + 2*connections.NominalStartTime + p.rampTime() + 2*sent +

@@ -11,7 +11,7 @@ import (
 )
 
 func params(change func(*Params)) *Params {
-	p := Scenario{}.Defaults().(*Params)
+	p := Scenario.Defaults()
 	change(p)
 	return p
 }
@@ -24,7 +24,7 @@ func TestPredictionUsesOnlyDefinedSeries(t *testing.T) {
 		"own namespace": params(func(p *Params) { p.Scope = ScopeNamespace }),
 		"held back":     params(func(p *Params) { p.Limit = 512 }),
 	} {
-		key, err := Scenario{}.Predict(scenario.Input{Params: p})
+		key, err := Scenario.Predict(p, scenario.Input{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -86,10 +86,10 @@ func TestTheMeshHasTheEndpointsOfTheLoad(t *testing.T) {
 
 func TestInvalidParametersAreRejected(t *testing.T) {
 	t.Parallel()
-	if err := (Scenario{}).Check(params(func(*Params) {}), nil); err != nil {
+	if err := Scenario.Check(params(func(*Params) {}), nil); err != nil {
 		t.Error(err)
 	}
-	err := Scenario{}.Check(params(func(p *Params) { p.Scope, p.Namespaces = ScopeNamespace, 1 }), nil)
+	err := Scenario.Check(params(func(p *Params) { p.Scope, p.Namespaces = ScopeNamespace, 1 }), nil)
 	if err == nil || !strings.Contains(err.Error(), "scope") {
 		t.Errorf("error %v", err)
 	}
@@ -106,7 +106,7 @@ func TestMemoryGuardLimit(t *testing.T) {
 		"the parameter's":         {params(func(p *Params) { p.Limit = 512 }), nil, 536.870912},
 		"the drill's":             {params(func(p *Params) { p.Limit = 512 }), map[string]float64{MemoryGuard: 300}, 300},
 	} {
-		key, err := Scenario{}.Predict(scenario.Input{Params: c.p, Guards: c.limits})
+		key, err := Scenario.Predict(c.p, scenario.Input{Guards: c.limits})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -136,11 +136,11 @@ func TestIsUnconstrained(t *testing.T) {
 func TestTheExpectedTimeGrowsWithTheLoad(t *testing.T) {
 	t.Parallel()
 	small, large := params(func(p *Params) { p.Connections = 50 }), params(func(p *Params) { p.Connections = 400; p.Endpoints = 8000 })
-	if a, b := (Scenario{}).ExpectedDuration(small), (Scenario{}).ExpectedDuration(large); a <= 0 ||
+	if a, b := Scenario.ExpectedDuration(small), Scenario.ExpectedDuration(large); a <= 0 ||
 		b < a+large.rampTime()-small.rampTime() {
 		t.Errorf("%s and %s", a, b)
 	}
-	if !slices.Contains(Scenario{}.Needs(small), "processes") {
+	if !slices.Contains(Scenario.Needs(small), "processes") {
 		t.Error("it does not need processes")
 	}
 }

@@ -51,10 +51,10 @@ const (
 // errUnexpectedReplicas is an error because the series select replicas by name.
 var errUnexpectedReplicas = errors.New("the replicas of istiod are not istiod-0 and istiod-1")
 
-// Script uses one fresh istiod for the ramp and the push, and another for the burst, because a
+// runScript uses one fresh istiod for the ramp and the push, and another for the burst, because a
 // process's earlier memory peak would hide a later one.
-func (Scenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	p, cp := params.(*Params), st.ControlPlane
+func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
+	cp := st.ControlPlane
 	limit := st.AdjustTimeout(quietLimit)
 	settle := func(ctx context.Context) error { return cp.AwaitQuiet(ctx, quietPeriod, limit) }
 	for _, step := range []struct {

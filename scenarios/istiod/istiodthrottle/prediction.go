@@ -23,10 +23,9 @@ const guardSentence = "periods of istiod's limit that are throttled, in percent 
 // percent.
 const defaultThrottledLimit = 25
 
-// Predict returns the expected effects of the CPU limit on istiod. Throttling depends on actual CPU
+// predict returns the expected effects of the CPU limit on istiod. Throttling depends on actual CPU
 // use, so the claims check that the two are consistent.
-func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := in.Params.(*Params)
+func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
 	k := claimBuilder{params: p, pods: in.Capabilities.Has(cluster.Kubelet)}
 	push := series.Window{From: StepPush, To: StepPush}
 	return judge.Prediction{

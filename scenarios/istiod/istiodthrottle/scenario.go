@@ -39,36 +39,35 @@ const (
 	StepRest     = "rest"
 )
 
-// Scenario implements istiod-throttle.
-type Scenario struct{ connections.BaseScenario }
+// Scenario defines istiod-throttle.
+var Scenario = scenario.Definition[*Params]{
+	Name:    "istiod-throttle",
+	Summary: "push changes from an istiod with a limit on CPU: how often is it throttled, and what does its use say of that?",
 
-var (
-	_ scenario.Scenario      = Scenario{}
-	_ scenario.GuardProvider = Scenario{}
-)
-
-func (Scenario) Name() string { return "istiod-throttle" }
-
-func (Scenario) Summary() string {
-	return "push changes from an istiod with a limit on CPU: how often is it throttled, and what does its use say of that?"
+	Guards:           guardDescriptions,
+	Defaults:         defaultParams,
+	Needs:            (*Params).needs,
+	Components:       scenario.Always[cluster.Capabilities]([]string{scenario.Istiod}),
+	Check:            (*Params).validate,
+	Predict:          (*Params).predict,
+	Script:           (*Params).runScript,
+	ExpectedDuration: (*Params).expectedDuration,
 }
 
-// Guards returns the description of each guard by ID.
-func (Scenario) Guards() map[string]string {
-	return map[string]string{ThrottledGuard: guardSentence}
-}
+// guardDescriptions holds the description of each guard by ID.
+var guardDescriptions = map[string]string{ThrottledGuard: guardSentence}
 
-// Needs requires a local process if the Go runtime is to set GOMAXPROCS, because the chart always
+// needs requires a local process if the Go runtime is to set GOMAXPROCS, because the chart always
 // sets it.
-func (Scenario) Needs(params any) cluster.Capabilities {
+func (p *Params) needs() cluster.Capabilities {
 	needs := cluster.Capabilities{cluster.ScriptedMesh}
-	if params.(*Params).Procs == ProcsFromRuntime {
+	if p.Procs == ProcsFromRuntime {
 		needs = append(needs, cluster.IstiodProcesses)
 	}
 	return needs
 }
 
-func (Scenario) Defaults() any {
+func defaultParams() *Params {
 	return &Params{
 		CPU: 600, Procs: ProcsFromChart, Connections: 150, Services: 50,
 		Quiet: scenario.Duration(10 * time.Second), Every: scenario.Duration(time.Second), Push: scenario.Duration(30 * time.Second),
@@ -85,8 +84,7 @@ const (
 	minPush  = 5 * time.Second
 )
 
-func (Scenario) Check(params any, _ map[string]string) error {
-	p := params.(*Params)
+func (p *Params) validate(map[string]string) error {
 	if p.CPU < minCPU || p.CPU > maxCPU {
 		return scenario.NewFieldError("cpu", "%s is not between %s (with less, CPU time decides how fast istiod admits proxies) and %s",
 			p.CPU, minCPU, maxCPU)
@@ -122,9 +120,8 @@ func (p *Params) istiod() component.IstiodSpec {
 	return component.IstiodSpec{Replicas: 1, CPULimit: int(p.CPU), DefaultGOMAXPROCS: p.Procs == ProcsFromRuntime}
 }
 
-// ExpectedDuration returns the estimated duration of the script.
-func (Scenario) ExpectedDuration(params any) time.Duration {
-	p := params.(*Params)
+// expectedDuration returns the estimated duration of the script.
+func (p *Params) expectedDuration() time.Duration {
 	ramp := time.Duration(float64(p.Connections) / p.admissionRate() * float64(time.Second))
 	return 2*connections.NominalStartTime + ramp + time.Duration(p.Services)*writeTime + p.Quiet.Std() + p.Push.Std() + finalWait
 }

@@ -20,14 +20,14 @@ import (
 )
 
 func params(change func(p *istiodthrottle.Params)) *istiodthrottle.Params {
-	p := istiodthrottle.Scenario{}.Defaults().(*istiodthrottle.Params)
+	p := istiodthrottle.Scenario.Defaults()
 	change(p)
 	return p
 }
 
 func predict(t testing.TB, p *istiodthrottle.Params, provider string) judge.Prediction {
 	t.Helper()
-	out, err := istiodthrottle.Scenario{}.Predict(scenario.Input{Params: p, Capabilities: cluster.CapabilitiesOf(provider)})
+	out, err := istiodthrottle.Scenario.Predict(p, scenario.Input{Capabilities: cluster.CapabilitiesOf(provider)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,11 +78,11 @@ func TestParametersThatCannotBeMeasuredAreRefused(t *testing.T) {
 			p.Push, p.Every = scenario.Duration(10*time.Second), scenario.Duration(20*time.Second)
 		},
 	} {
-		if err := (istiodthrottle.Scenario{}).Check(params(change), nil); err == nil || !strings.Contains(err.Error(), want) {
+		if err := istiodthrottle.Scenario.Check(params(change), nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("error %v, want %q", err, want)
 		}
 	}
-	if err := (istiodthrottle.Scenario{}).Check(params(func(*istiodthrottle.Params) {}), nil); err != nil {
+	if err := istiodthrottle.Scenario.Check(params(func(*istiodthrottle.Params) {}), nil); err != nil {
 		t.Error(err)
 	}
 }

@@ -19,10 +19,9 @@ import (
 // finalWait is how long the script waits for the last push.
 const finalWait = 2 * time.Second
 
-// Script starts one istiod with a CPU limit, connects all proxies at once, waits, and then changes
-// a ServiceEntry repeatedly.
-func (Scenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	p := params.(*Params)
+// runScript starts one istiod with a CPU limit, connects all proxies at once, waits, and then
+// changes a ServiceEntry repeatedly.
+func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	cp := st.ControlPlane
 	for _, step := range []struct {
 		name string

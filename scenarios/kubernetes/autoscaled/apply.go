@@ -36,37 +36,33 @@ type ApplyParams struct {
 
 // ApplyScenario applies a manifest to a Deployment that its HPA has scaled to maxReplicas, and
 // checks how far the replica count drops and how it recovers.
-type ApplyScenario struct{}
+var ApplyScenario = scenario.Definition[*ApplyParams]{
+	Name:    "autoscaled-apply",
+	Summary: "apply a manifest with replicas over a Deployment under an autoscaler: how far does it fall, and how does it come back?",
 
-func (ApplyScenario) Name() string { return "autoscaled-apply" }
-
-func (ApplyScenario) Summary() string {
-	return "apply a manifest with replicas over a Deployment under an autoscaler: how far does it fall, and how does it come back?"
+	Guards:           applyGuardDescriptions,
+	Defaults:         defaultApplyParams,
+	Needs:            scenario.Always[*ApplyParams](cluster.Capabilities{cluster.ScriptedReadiness}),
+	Check:            (*ApplyParams).validate,
+	Predict:          (*ApplyParams).predict,
+	Script:           (*ApplyParams).runScript,
+	ExpectedDuration: (*ApplyParams).expectedDuration,
+	// The CRD that stubs the metrics API is cluster-wide.
+	Exclusive: scenario.Always[*ApplyParams](true),
 }
 
-func (ApplyScenario) Needs(any) cluster.Capabilities {
-	return cluster.Capabilities{cluster.ScriptedReadiness}
-}
-
-func (ApplyScenario) Components(cluster.Capabilities) []string { return nil }
-
-// Exclusive returns true, because the CRD that stubs the metrics API is cluster-wide.
-func (ApplyScenario) Exclusive(any) bool { return true }
-
-func (ApplyScenario) Defaults() any {
+func defaultApplyParams() *ApplyParams {
 	return &ApplyParams{Replicas: 3, Field: ReplicasKept, MinReplicas: 3, MaxReplicas: 20, Quiet: scenario.Duration(12 * time.Second)}
 }
 
-func (ApplyScenario) Check(params any, _ map[string]string) error {
-	p := params.(*ApplyParams)
+func (p *ApplyParams) validate(map[string]string) error {
 	if p.MinReplicas > p.MaxReplicas {
 		return scenario.NewFieldError("minReplicas", "%d is more than the %d of maxReplicas", p.MinReplicas, p.MaxReplicas)
 	}
 	return nil
 }
 
-func (ApplyScenario) ExpectedDuration(params any) time.Duration {
-	p := params.(*ApplyParams)
+func (p *ApplyParams) expectedDuration() time.Duration {
 	rules, _ := hpa.RulesFor("newest")
 	return 15*time.Second + time.Duration(len(p.replicaSequence(rules)))*autoscaling.SyncPeriod + p.Quiet.Std()
 }
@@ -78,11 +74,10 @@ func (p *ApplyParams) deployment() workload.DeploymentParams {
 	return d
 }
 
-// Script waits for the HPA to stabilize, applies v2, and waits until all replicas are back.
-func (s ApplyScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	p := params.(*ApplyParams)
+// runScript waits for the HPA to stabilize, applies v2, and waits until all replicas are back.
+func (p *ApplyParams) runScript(ctx context.Context, st *driver.Driver) error {
 	w := workload.DeploymentScript{Deployment: p.deployment(), Driver: st}
-	limit := 2*s.ExpectedDuration(p) + workload.ControllerTimeout
+	limit := 2*p.expectedDuration() + workload.ControllerTimeout
 	return autoscaling.ExternalMetricsStub{Driver: st}.RunWith(ctx, 100*p.MaxReplicas, func(ctx context.Context) error {
 		return workload.RunInOrder(ctx,
 			func(ctx context.Context) error { return w.Deploy(ctx, workload.V1) },

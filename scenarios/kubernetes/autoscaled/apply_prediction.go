@@ -18,9 +18,9 @@ const (
 	defaultOverloadLimit = 1.5
 )
 
-// Guards describes the overload guard.
-func (ApplyScenario) Guards() map[string]string {
-	return map[string]string{OverloadGuard: "load on each pod that is wanted, in units of what it is to carry; by default 1.5"}
+// applyGuardDescriptions describes the overload guard.
+var applyGuardDescriptions = map[string]string{
+	OverloadGuard: "load on each pod that is wanted, in units of what it is to carry; by default 1.5",
 }
 
 // replicaSequence returns the predicted values of spec.replicas. If the field is removed, the API
@@ -36,10 +36,9 @@ func (p *ApplyParams) replicaSequence(rules hpa.Rules) []int {
 	return slices.Compact(out)
 }
 
-// Predict derives the replica counts from the HPA model.
-func (s ApplyScenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := in.Params.(*ApplyParams)
-	if err := s.Check(p, nil); err != nil {
+// predict derives the replica counts from the HPA model.
+func (p *ApplyParams) predict(in scenario.Input) (judge.Prediction, error) {
+	if err := p.validate(nil); err != nil {
 		return judge.Prediction{}, err
 	}
 	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(in.Versions))
@@ -64,7 +63,7 @@ func (s ApplyScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 		k.SteadyStateClaim(workload.Replicas, p.Quiet.Std(), series.Window{From: workload.StepQuiet, To: workload.StepQuiet}),
 		d.SteadyStateClaim(p.Quiet.Std()))
 	out.Guards = []judge.Guard{{
-		ID: OverloadGuard, Sentence: s.Guards()[OverloadGuard], Basis: []string{"maxReplicas / spec.replicas"},
+		ID: OverloadGuard, Sentence: applyGuardDescriptions[OverloadGuard], Basis: []string{"maxReplicas / spec.replicas"},
 		Series: OverloadGuard, Window: window,
 		Limit: judge.LimitOf(in.Guards, OverloadGuard, defaultOverloadLimit), Expected: new(load([]float64{float64(slices.Min(sizes))})),
 	}}

@@ -22,38 +22,29 @@ type UpdateParams struct {
 
 // UpdateScenario updates a Deployment that has an HPA while the usage per pod stays constant, so
 // that only the update's surge changes the number of pods.
-type UpdateScenario struct{}
+var UpdateScenario = scenario.Definition[*UpdateParams]{
+	Name:    "autoscaled-update",
+	Summary: "update a Deployment under a HorizontalPodAutoscaler: are the surge's pods taken for load?",
 
-var (
-	_ scenario.Scenario      = UpdateScenario{}
-	_ scenario.Exclusive     = UpdateScenario{}
-	_ scenario.GuardProvider = UpdateScenario{}
-)
-
-func (UpdateScenario) Name() string { return "autoscaled-update" }
-
-func (UpdateScenario) Summary() string {
-	return "update a Deployment under a HorizontalPodAutoscaler: are the surge's pods taken for load?"
+	Guards:           updateGuardDescriptions,
+	Defaults:         defaultUpdateParams,
+	Needs:            scenario.Always[*UpdateParams](cluster.Capabilities{cluster.ScriptedReadiness}),
+	Check:            (*UpdateParams).validate,
+	Predict:          (*UpdateParams).predict,
+	Script:           (*UpdateParams).runScript,
+	ExpectedDuration: (*UpdateParams).expectedDuration,
+	// The CRD that stubs the metrics API is cluster-wide.
+	Exclusive: scenario.Always[*UpdateParams](true),
 }
 
-func (UpdateScenario) Needs(any) cluster.Capabilities {
-	return cluster.Capabilities{cluster.ScriptedReadiness}
-}
-
-func (UpdateScenario) Components(cluster.Capabilities) []string { return nil }
-
-// Exclusive returns true, because the CRD that stubs the metrics API is cluster-wide.
-func (UpdateScenario) Exclusive(any) bool { return true }
-
-func (UpdateScenario) Defaults() any {
+func defaultUpdateParams() *UpdateParams {
 	return &UpdateParams{
 		DeploymentParams: workload.DefaultDeployment(8), MinReplicas: 1, MaxReplicas: 20, Usage: 100,
 		Startup: scenario.Duration(8 * time.Second), Quiet: scenario.Duration(12 * time.Second),
 	}
 }
 
-func (s UpdateScenario) Check(params any, _ map[string]string) error {
-	p := params.(*UpdateParams)
+func (p *UpdateParams) validate(map[string]string) error {
 	if err := p.DeploymentParams.Check(); err != nil {
 		return err
 	}
@@ -71,7 +62,7 @@ func (s UpdateScenario) Check(params any, _ map[string]string) error {
 		return scenario.NewFieldError("startup", "%s may be over before the autoscaler looks, expected at least %s",
 			p.Startup, autoscaling.MaxSyncInterval)
 	}
-	if d := s.ExpectedDuration(p); d > hpa.StabilizationWindow-time.Minute {
+	if d := p.expectedDuration(); d > hpa.StabilizationWindow-time.Minute {
 		return scenario.NewFieldError("startup", "the run would take %s: after %s the autoscaler forgets what it proposed",
 			d.Round(time.Second), hpa.StabilizationWindow)
 	}
@@ -81,9 +72,8 @@ func (s UpdateScenario) Check(params any, _ map[string]string) error {
 // newestRules are used where the Kubernetes version does not matter.
 var newestRules, _ = hpa.RulesFor("newest")
 
-// ExpectedDuration estimates the run time from the replica counts that the newest rules predict.
-func (UpdateScenario) ExpectedDuration(params any) time.Duration {
-	p := params.(*UpdateParams)
+// expectedDuration estimates the run time from the replica counts that the newest rules predict.
+func (p *UpdateParams) expectedDuration() time.Duration {
 	each := p.Startup.Std() + time.Duration(p.MinReadySeconds)*time.Second + time.Second
 	sizes := p.sizes(newestRules)
 	return 10*time.Second + time.Duration(len(sizes.before))*autoscaling.SyncPeriod +

@@ -32,9 +32,8 @@ type updateClaimBuilder struct {
 	autoscaling.ClaimBuilder
 }
 
-// Predict derives the replica counts from the HPA model, and the rollout from the Deployment model.
-func (UpdateScenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := in.Params.(*UpdateParams)
+// predict derives the replica counts from the HPA model, and the rollout from the Deployment model.
+func (p *UpdateParams) predict(in scenario.Input) (judge.Prediction, error) {
 	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(in.Versions))
 	s := p.sizes(rules)
 	k := updateClaimBuilder{UpdateParams: p, predictedSizes: s, ClaimBuilder: autoscaling.ClaimBuilder{Rules: rules},
@@ -161,14 +160,14 @@ func (k updateClaimBuilder) podClaims() []judge.Claim {
 // ExcessGuard names the guard on replicas that the HPA adds because of the update.
 const ExcessGuard = "excess"
 
-// Guards describes the guard on excess replicas.
-func (UpdateScenario) Guards() map[string]string {
-	return map[string]string{ExcessGuard: "replicas that the update adds though no pod uses more; by default none"}
+// updateGuardDescriptions describes the guard on excess replicas.
+var updateGuardDescriptions = map[string]string{
+	ExcessGuard: "replicas that the update adds though no pod uses more; by default none",
 }
 
 func (k updateClaimBuilder) guards(limits map[string]float64) []judge.Guard {
 	g := judge.Guard{
-		ID: ExcessGuard, Sentence: UpdateScenario{}.Guards()[ExcessGuard], Series: ExcessReplicas,
+		ID: ExcessGuard, Sentence: updateGuardDescriptions[ExcessGuard], Series: ExcessReplicas,
 		Limit: limits[ExcessGuard], Window: ClaimWindow,
 		Basis: k.SourceRefs(hpa.RuleMultiple),
 	}

@@ -17,12 +17,11 @@ const (
 	StepAutoscale   = "autoscale"
 )
 
-// Script deploys v1, adds an HPA, waits for it to stabilize, and updates to v2.
-func (s UpdateScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	p := params.(*UpdateParams)
+// runScript deploys v1, adds an HPA, waits for it to stabilize, and updates to v2.
+func (p *UpdateParams) runScript(ctx context.Context, st *driver.Driver) error {
 	w := workload.DeploymentScript{Deployment: p.DeploymentParams, Driver: st}
 	m := &podMetricsWriter{st: st, usage: usageMi(p.Usage), measured: map[string]bool{}}
-	limit := 2*s.ExpectedDuration(params) + workload.ControllerTimeout
+	limit := 2*p.expectedDuration() + workload.ControllerTimeout
 	ctx, stop := context.WithCancelCause(ctx)
 	done := make(chan struct{})
 	defer func() { stop(nil); <-done }()

@@ -19,7 +19,7 @@ var versions = []string{"v1.34.2", "v1.35.4", "v1.36.3", "v1.37.2", "v1.99.0"}
 
 // params returns the default parameters with change applied.
 func params(change func(*autoscaled.UpdateParams)) *autoscaled.UpdateParams {
-	p := autoscaled.UpdateScenario{}.Defaults().(*autoscaled.UpdateParams)
+	p := autoscaled.UpdateScenario.Defaults()
 	if change != nil {
 		change(p)
 	}
@@ -30,12 +30,12 @@ func check(p *autoscaled.UpdateParams) error {
 	if err := scenario.CheckBounds(p); err != nil {
 		return err
 	}
-	return autoscaled.UpdateScenario{}.Check(p, nil)
+	return autoscaled.UpdateScenario.Check(p, nil)
 }
 
 func predict(t testing.TB, version string, p *autoscaled.UpdateParams) judge.Prediction {
 	t.Helper()
-	out, err := autoscaled.UpdateScenario{}.Predict(scenario.Input{Params: p, Versions: map[string]string{scenario.Kubernetes: version}})
+	out, err := autoscaled.UpdateScenario.Predict(p, scenario.Input{Versions: map[string]string{scenario.Kubernetes: version}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -38,36 +38,36 @@ type RollingUpdateParams struct {
 // RollingUpdateScenario changes a Deployment's pod template and checks that the rollout stays
 // within maxSurge and maxUnavailable. It can also scale the Deployment or apply a third template
 // during the update.
-type RollingUpdateScenario struct{}
+var RollingUpdateScenario = scenario.Definition[*RollingUpdateParams]{
+	Name:    "rolling-update",
+	Summary: "change a Deployment's template: how few pods are available, how many exist, in which order?",
 
-var (
-	_ scenario.Scenario  = RollingUpdateScenario{}
-	_ scenario.Exclusive = RollingUpdateScenario{}
-)
-
-func (RollingUpdateScenario) Name() string { return "rolling-update" }
-
-func (RollingUpdateScenario) Summary() string {
-	return "change a Deployment's template: how few pods are available, how many exist, in which order?"
+	Guards:           rollingUpdateGuardDescriptions(),
+	Defaults:         defaultRollingUpdateParams,
+	Needs:            (*RollingUpdateParams).needs,
+	Check:            (*RollingUpdateParams).validate,
+	Predict:          (*RollingUpdateParams).predict,
+	Script:           (*RollingUpdateParams).runScript,
+	ExpectedDuration: (*RollingUpdateParams).expectedDuration,
+	MaxPods:          (*RollingUpdateParams).maxPods,
+	Exclusive:        (*RollingUpdateParams).isExclusive,
 }
 
-// Needs requires scripted readiness if the update is held partway or pods become ready one by one.
-func (RollingUpdateScenario) Needs(params any) cluster.Capabilities {
-	if p := params.(*RollingUpdateParams); p.DuringUpdate != DuringUpdateNothing || p.Readiness != ReadinessStartup {
+// needs requires scripted readiness if the update is held partway or pods become ready one by one.
+func (p *RollingUpdateParams) needs() cluster.Capabilities {
+	if p.DuringUpdate != DuringUpdateNothing || p.Readiness != ReadinessStartup {
 		return cluster.Capabilities{cluster.ScriptedReadiness}
 	}
 	return cluster.Capabilities{cluster.StartupTime}
 }
 
-func (RollingUpdateScenario) Guards() map[string]string {
+func rollingUpdateGuardDescriptions() map[string]string {
 	names := workload.GuardDescriptions()
 	maps.Copy(names, workload.RequestGuardDescriptions())
 	return names
 }
 
-func (RollingUpdateScenario) Components(cluster.Capabilities) []string { return nil }
-
-func (RollingUpdateScenario) Defaults() any {
+func defaultRollingUpdateParams() *RollingUpdateParams {
 	return &RollingUpdateParams{
 		DeploymentParams: workload.DefaultDeployment(4),
 		Readiness:        ReadinessStartup, Startup: scenario.Duration(500 * time.Millisecond),
@@ -76,8 +76,7 @@ func (RollingUpdateScenario) Defaults() any {
 	}
 }
 
-func (RollingUpdateScenario) Check(params any, _ map[string]string) error {
-	p := params.(*RollingUpdateParams)
+func (p *RollingUpdateParams) validate(map[string]string) error {
 	if err := cmp.Or(p.DeploymentParams.Check(), p.ServingParams.Check(p.DeploymentParams)); err != nil {
 		return err
 	}
@@ -88,21 +87,18 @@ func (RollingUpdateScenario) Check(params any, _ map[string]string) error {
 	return nil
 }
 
-// Exclusive reports whether the Deployment is large enough to need a dedicated cluster.
-func (RollingUpdateScenario) Exclusive(params any) bool {
-	p := params.(*RollingUpdateParams)
+// isExclusive reports whether the Deployment is large enough to need a dedicated cluster.
+func (p *RollingUpdateParams) isExclusive() bool {
 	return workload.NeedsDedicatedCluster(p.maxReplicas())
 }
 
-// MaxPods returns replicas + maxSurge, but at most twice the replicas, since only new pods surge.
-func (RollingUpdateScenario) MaxPods(params any) int {
-	p := params.(*RollingUpdateParams)
+// maxPods returns replicas + maxSurge, but at most twice the replicas, since only new pods surge.
+func (p *RollingUpdateParams) maxPods() int {
 	_, upper := p.PodBounds()
 	return min(upper, 2*p.Replicas)
 }
 
-func (RollingUpdateScenario) ExpectedDuration(params any) time.Duration {
-	p := params.(*RollingUpdateParams)
+func (p *RollingUpdateParams) expectedDuration() time.Duration {
 	each := p.Startup.Std() + time.Duration(p.MinReadySeconds)*time.Second + p.Linger.Std()
 	rounds := p.Replicas
 	if lower, upper := p.PodBounds(); p.Readiness == ReadinessStartup && upper > lower {

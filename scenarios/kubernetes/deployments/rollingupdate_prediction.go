@@ -19,9 +19,8 @@ var UpdateWindow = series.Window{From: workload.StepUpdate, To: workload.StepQui
 // update makes a pod unavailable.
 var tableSizes = []int{1, 2, 3, 4, 10}
 
-// Predict explores all rollouts that the model allows and simulates one of them for the report.
-func (RollingUpdateScenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := in.Params.(*RollingUpdateParams)
+// predict explores all rollouts that the model allows and simulates one of them for the report.
+func (p *RollingUpdateParams) predict(in scenario.Input) (judge.Prediction, error) {
 	k := workload.NewClaimBuilder(p.DeploymentParams, in, p.versions()...)
 	if in.Capabilities.Has(cluster.Kubelet) {
 		k.TerminationTime = p.TerminationTime()

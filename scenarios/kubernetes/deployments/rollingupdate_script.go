@@ -15,12 +15,11 @@ const (
 	StepRollover = "update to v3"
 )
 
-// Script deploys v1, updates to v2, makes the optional second change, and waits for the rollout to
-// finish.
-func (s RollingUpdateScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	p := params.(*RollingUpdateParams)
+// runScript deploys v1, updates to v2, makes the optional second change, and waits for the rollout
+// to finish.
+func (p *RollingUpdateParams) runScript(ctx context.Context, st *driver.Driver) error {
 	w := workload.DeploymentScript{Deployment: p.DeploymentParams, Driver: st, App: p.App(p.DeploymentParams, p.Startup.Std())}
-	limit := st.AdjustTimeout(2*s.ExpectedDuration(params) + workload.ControllerTimeout)
+	limit := st.AdjustTimeout(2*p.expectedDuration() + workload.ControllerTimeout)
 	last := p.finalVersion()
 	actions := []workload.Action{
 		func(ctx context.Context) error { return w.Deploy(ctx, workload.V1) },

@@ -23,34 +23,27 @@ type ScalingParams struct {
 }
 
 // ScalingScenario scales an idle Deployment through a list of replica counts, which may include 0.
-type ScalingScenario struct{}
+var ScalingScenario = scenario.Definition[*ScalingParams]{
+	Name:    "scaling",
+	Summary: "scale a Deployment to 0 and back, or to any sizes: one write each, no new revision, nothing else moves",
 
-var (
-	_ scenario.Scenario  = ScalingScenario{}
-	_ scenario.Exclusive = ScalingScenario{}
-)
-
-func (ScalingScenario) Name() string { return "scaling" }
-
-func (ScalingScenario) Summary() string {
-	return "scale a Deployment to 0 and back, or to any sizes: one write each, no new revision, nothing else moves"
+	Defaults:         defaultScalingParams,
+	Needs:            scenario.Always[*ScalingParams](cluster.Capabilities{cluster.ScriptedReadiness}),
+	Check:            (*ScalingParams).validate,
+	Predict:          (*ScalingParams).predict,
+	Script:           (*ScalingParams).runScript,
+	ExpectedDuration: (*ScalingParams).expectedDuration,
+	Exclusive:        (*ScalingParams).isExclusive,
 }
 
-func (ScalingScenario) Needs(any) cluster.Capabilities {
-	return cluster.Capabilities{cluster.ScriptedReadiness}
-}
-
-func (ScalingScenario) Components(cluster.Capabilities) []string { return nil }
-
-func (ScalingScenario) Defaults() any {
+func defaultScalingParams() *ScalingParams {
 	return &ScalingParams{
 		DeploymentParams: workload.DefaultDeployment(4), Sizes: []int{0, 4},
 		Startup: scenario.Duration(500 * time.Millisecond), Quiet: workload.DefaultQuietPeriod,
 	}
 }
 
-func (ScalingScenario) Check(params any, _ map[string]string) error {
-	p := params.(*ScalingParams)
+func (p *ScalingParams) validate(map[string]string) error {
 	if len(p.Sizes) == 0 || len(p.Sizes) > 20 {
 		return scenario.NewFieldError("sizes", "%d sizes, expected 1 to 20", len(p.Sizes))
 	}
@@ -68,14 +61,12 @@ func (ScalingScenario) Check(params any, _ map[string]string) error {
 	return p.DeploymentParams.Check()
 }
 
-// Exclusive reports whether the Deployment is large enough to need a dedicated cluster.
-func (ScalingScenario) Exclusive(params any) bool {
-	p := params.(*ScalingParams)
+// isExclusive reports whether the Deployment is large enough to need a dedicated cluster.
+func (p *ScalingParams) isExclusive() bool {
 	return workload.NeedsDedicatedCluster(append([]int{p.Replicas}, p.Sizes...)...)
 }
 
-func (ScalingScenario) ExpectedDuration(params any) time.Duration {
-	p := params.(*ScalingParams)
+func (p *ScalingParams) expectedDuration() time.Duration {
 	total := 5*time.Second + p.Quiet.Std()
 	for _, n := range append([]int{p.Replicas}, p.Sizes...) {
 		total += time.Second + p.Startup.Std() + time.Duration(p.MinReadySeconds)*time.Second + p.Linger.Std() + workload.EstimatePodTime(n)
@@ -83,11 +74,10 @@ func (ScalingScenario) ExpectedDuration(params any) time.Duration {
 	return total
 }
 
-// Script deploys v1 and scales it.
-func (s ScalingScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	p := params.(*ScalingParams)
+// runScript deploys v1 and scales it.
+func (p *ScalingParams) runScript(ctx context.Context, st *driver.Driver) error {
 	w := workload.DeploymentScript{Deployment: p.DeploymentParams, Driver: st}
-	limit := 2*s.ExpectedDuration(params) + workload.ControllerTimeout
+	limit := 2*p.expectedDuration() + workload.ControllerTimeout
 	actions := []workload.Action{func(ctx context.Context) error { return w.Deploy(ctx, workload.V1) }}
 	for i, n := range p.Sizes {
 		actions = append(actions, w.Step(ScalingStepName(i, n), func(ctx context.Context) error {
@@ -105,9 +95,8 @@ func (s ScalingScenario) Script(ctx context.Context, params any, st *driver.Driv
 // ScalingStepName returns the name of the step for the i-th scaling, counted from 0.
 func ScalingStepName(i, size int) string { return fmt.Sprintf("scale %d: to %d", i+1, size) }
 
-// Predict expects one write per scaling, because there is only one active ReplicaSet.
-func (ScalingScenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := in.Params.(*ScalingParams)
+// predict expects one write per scaling, because there is only one active ReplicaSet.
+func (p *ScalingParams) predict(in scenario.Input) (judge.Prediction, error) {
 	k := workload.NewClaimBuilder(p.DeploymentParams, in, workload.V1)
 	window := series.Window{From: ScalingStepName(0, p.Sizes[0]), To: workload.StepQuiet}
 	sizes, moves := []int{p.Replicas}, []deployment.DeploymentMove{}

@@ -20,33 +20,34 @@ type SingleReplicaRestartParams struct {
 
 // SingleReplicaRestartScenario runs `kubectl rollout restart` on a Deployment with one pod. Whether
 // this causes an outage depends on how maxSurge and maxUnavailable are rounded.
-type SingleReplicaRestartScenario struct{}
+var SingleReplicaRestartScenario = scenario.Definition[*SingleReplicaRestartParams]{
+	Name:    "single-replica-restart",
+	Summary: "restart a Deployment of one pod: is there an instant without an available pod, and for how long?",
 
-var _ scenario.Scenario = SingleReplicaRestartScenario{}
-
-func (SingleReplicaRestartScenario) Name() string { return "single-replica-restart" }
-
-func (SingleReplicaRestartScenario) Summary() string {
-	return "restart a Deployment of one pod: is there an instant without an available pod, and for how long?"
+	Guards:           singleReplicaRestartGuardDescriptions(),
+	Defaults:         defaultSingleReplicaRestartParams,
+	Needs:            (*SingleReplicaRestartParams).needs,
+	Check:            (*SingleReplicaRestartParams).validate,
+	Predict:          (*SingleReplicaRestartParams).predict,
+	Script:           (*SingleReplicaRestartParams).runScript,
+	ExpectedDuration: (*SingleReplicaRestartParams).expectedDuration,
 }
 
-// Needs requires scripted readiness only for flapping, which the test application cannot do.
-func (SingleReplicaRestartScenario) Needs(params any) cluster.Capabilities {
-	if params.(*SingleReplicaRestartParams).Flap {
+// needs requires scripted readiness only for flapping, which the test application cannot do.
+func (p *SingleReplicaRestartParams) needs() cluster.Capabilities {
+	if p.Flap {
 		return cluster.Capabilities{cluster.ScriptedReadiness}
 	}
 	return cluster.Capabilities{cluster.StartupTime}
 }
 
-func (SingleReplicaRestartScenario) Guards() map[string]string {
+func singleReplicaRestartGuardDescriptions() map[string]string {
 	names := workload.RequestGuardDescriptions()
 	names[workload.OutageGuard] = workload.OutageDescription
 	return names
 }
 
-func (SingleReplicaRestartScenario) Components(cluster.Capabilities) []string { return nil }
-
-func (SingleReplicaRestartScenario) Defaults() any {
+func defaultSingleReplicaRestartParams() *SingleReplicaRestartParams {
 	return &SingleReplicaRestartParams{DeploymentParams: workload.DefaultDeployment(1),
 		Startup: scenario.Duration(2 * time.Second), Quiet: workload.DefaultQuietPeriod, ServingParams: workload.DefaultServing()}
 }
@@ -54,8 +55,7 @@ func (SingleReplicaRestartScenario) Defaults() any {
 // flapTime is how long a flapping pod stays ready, and then how long it stays unready.
 const flapTime = time.Second
 
-func (SingleReplicaRestartScenario) Check(params any, _ map[string]string) error {
-	p := params.(*SingleReplicaRestartParams)
+func (p *SingleReplicaRestartParams) validate(map[string]string) error {
 	if p.Replicas != 1 {
 		return scenario.NewFieldError("replicas", "%d is not one replica: the scenario rolling-update takes any number", p.Replicas)
 	}
@@ -70,8 +70,7 @@ func (SingleReplicaRestartScenario) Check(params any, _ map[string]string) error
 	return p.DeploymentParams.Check()
 }
 
-func (SingleReplicaRestartScenario) ExpectedDuration(params any) time.Duration {
-	p := params.(*SingleReplicaRestartParams)
+func (p *SingleReplicaRestartParams) expectedDuration() time.Duration {
 	total := 5*time.Second + p.Startup.Std() + 2*time.Duration(p.MinReadySeconds)*time.Second + p.Linger.Std() + p.Quiet.Std()
 	if p.Flap {
 		total += 2 * flapTime

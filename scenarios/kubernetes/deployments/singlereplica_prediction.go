@@ -11,10 +11,9 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Predict explores all rollouts of a single pod. If the model allows more than one order, the
+// predict explores all rollouts of a single pod. If the model allows more than one order, the
 // differences do not affect availability.
-func (SingleReplicaRestartScenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := in.Params.(*SingleReplicaRestartParams)
+func (p *SingleReplicaRestartParams) predict(in scenario.Input) (judge.Prediction, error) {
 	k := workload.NewClaimBuilder(p.DeploymentParams, in, workload.V1, workload.V2)
 	spec := p.ModelSpec()
 	trace, err := deployment.Simulate(spec, deployment.DeployVersion(workload.V2))

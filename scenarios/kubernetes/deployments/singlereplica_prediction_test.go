@@ -10,9 +10,9 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/deployments"
 )
 
-func with(t *testing.T, text string) any {
+func with(t *testing.T, text string) *deployments.SingleReplicaRestartParams {
 	t.Helper()
-	params := deployments.SingleReplicaRestartScenario{}.Defaults()
+	params := deployments.SingleReplicaRestartScenario.Defaults()
 	if err := json.Unmarshal([]byte(text), params); err != nil {
 		t.Fatal(err)
 	}
@@ -35,8 +35,8 @@ func TestPredictedPeakErrorRate(t *testing.T) {
 		"Recreate: all of a second":           {`{"strategy":"Recreate","preStop":"3s"}`, &all},
 		"pods that refuse some by themselves": {`{"preStop":"3s","concurrency":1}`, nil},
 	} {
-		p, err := deployments.SingleReplicaRestartScenario{}.Predict(scenario.Input{Params: with(t, c.params),
-			Capabilities: cluster.CapabilitiesOf(cluster.Kind)})
+		p, err := deployments.SingleReplicaRestartScenario.Predict(with(t, c.params),
+			scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.Kind)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -53,7 +53,7 @@ func TestPredictedPeakErrorRate(t *testing.T) {
 
 func TestFlapRequiresScriptedReadiness(t *testing.T) {
 	t.Parallel()
-	needs := deployments.SingleReplicaRestartScenario{}.Needs(with(t, `{"minReadySeconds":4,"flap":true}`))
+	needs := deployments.SingleReplicaRestartScenario.Needs(with(t, `{"minReadySeconds":4,"flap":true}`))
 	if missing := cluster.CapabilitiesOf(cluster.Kind).Missing(needs); len(missing) != 1 || missing[0] != cluster.ScriptedReadiness {
 		t.Errorf("kind lacks %v", missing)
 	}

@@ -16,11 +16,10 @@ const (
 	StepStaysReady = "ready for good"
 )
 
-// Script deploys one pod, restarts the Deployment and waits for the rollout to finish.
-func (s SingleReplicaRestartScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	p := params.(*SingleReplicaRestartParams)
+// runScript deploys one pod, restarts the Deployment and waits for the rollout to finish.
+func (p *SingleReplicaRestartParams) runScript(ctx context.Context, st *driver.Driver) error {
 	w := workload.DeploymentScript{Deployment: p.DeploymentParams, Driver: st, App: p.App(p.DeploymentParams, p.Startup.Std())}
-	limit := st.AdjustTimeout(2*s.ExpectedDuration(params) + workload.ControllerTimeout)
+	limit := st.AdjustTimeout(2*p.expectedDuration() + workload.ControllerTimeout)
 	actions := []workload.Action{func(ctx context.Context) error { return w.Deploy(ctx, workload.V1) }}
 	if p.Budget {
 		actions = append(actions, w.Step("add a budget", func(ctx context.Context) error { return createPDB(ctx, st) }))

@@ -19,35 +19,27 @@ type StalledUpdateParams struct {
 // StalledUpdateScenario updates a Deployment to pods that never become ready. The update stops at
 // predictable sizes, exceeds its progress deadline, is not rolled back automatically, and recovers
 // after `kubectl rollout undo`.
-type StalledUpdateScenario struct{}
+var StalledUpdateScenario = scenario.Definition[*StalledUpdateParams]{
+	Name:    "stalled-update",
+	Summary: "update to pods that never become ready: where does it stop, when is it reported, what does undo do?",
 
-var (
-	_ scenario.Scenario  = StalledUpdateScenario{}
-	_ scenario.Exclusive = StalledUpdateScenario{}
-)
-
-func (StalledUpdateScenario) Name() string { return "stalled-update" }
-
-func (StalledUpdateScenario) Summary() string {
-	return "update to pods that never become ready: where does it stop, when is it reported, what does undo do?"
+	Guards:           workload.GuardDescriptions(),
+	Defaults:         defaultStalledUpdateParams,
+	Needs:            scenario.Always[*StalledUpdateParams](cluster.Capabilities{cluster.ScriptedReadiness}),
+	Check:            (*StalledUpdateParams).validate,
+	Predict:          (*StalledUpdateParams).predict,
+	Script:           (*StalledUpdateParams).runScript,
+	ExpectedDuration: (*StalledUpdateParams).expectedDuration,
+	Exclusive:        (*StalledUpdateParams).isExclusive,
 }
 
-func (StalledUpdateScenario) Needs(any) cluster.Capabilities {
-	return cluster.Capabilities{cluster.ScriptedReadiness}
-}
-
-func (StalledUpdateScenario) Guards() map[string]string { return workload.GuardDescriptions() }
-
-func (StalledUpdateScenario) Components(cluster.Capabilities) []string { return nil }
-
-func (StalledUpdateScenario) Defaults() any {
+func defaultStalledUpdateParams() *StalledUpdateParams {
 	d := workload.DefaultDeployment(10)
 	d.ProgressDeadlineSeconds = 10
 	return &StalledUpdateParams{DeploymentParams: d, NoRollback: scenario.Duration(10 * time.Second), Quiet: workload.DefaultQuietPeriod}
 }
 
-func (StalledUpdateScenario) Check(params any, _ map[string]string) error {
-	p := params.(*StalledUpdateParams)
+func (p *StalledUpdateParams) validate(map[string]string) error {
 	if p.Replicas == 0 {
 		return scenario.NewFieldError("replicas", "an update without pods does not stall, expected at least 1")
 	}
@@ -57,13 +49,12 @@ func (StalledUpdateScenario) Check(params any, _ map[string]string) error {
 	return p.DeploymentParams.Check()
 }
 
-// Exclusive reports whether the Deployment is large enough to need a dedicated cluster.
-func (StalledUpdateScenario) Exclusive(params any) bool {
-	return workload.NeedsDedicatedCluster(params.(*StalledUpdateParams).Replicas)
+// isExclusive reports whether the Deployment is large enough to need a dedicated cluster.
+func (p *StalledUpdateParams) isExclusive() bool {
+	return workload.NeedsDedicatedCluster(p.Replicas)
 }
 
-func (StalledUpdateScenario) ExpectedDuration(params any) time.Duration {
-	p := params.(*StalledUpdateParams)
+func (p *StalledUpdateParams) expectedDuration() time.Duration {
 	deadline := time.Duration(p.ProgressDeadlineSeconds) * time.Second
 	return 10*time.Second + workload.EstimatePodTime(2*p.Replicas) + deadline + p.NoRollback.Std() + p.Linger.Std() + p.Quiet.Std()
 }

@@ -21,9 +21,8 @@ var (
 // deadlineExceeded is the value of the Progressing condition after the progress deadline.
 const deadlineExceeded = "False/ProgressDeadlineExceeded"
 
-// Predict simulates the update until it stalls, and then the undo.
-func (StalledUpdateScenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := in.Params.(*StalledUpdateParams)
+// predict simulates the update until it stalls, and then the undo.
+func (p *StalledUpdateParams) predict(in scenario.Input) (judge.Prediction, error) {
 	k := workload.NewClaimBuilder(p.DeploymentParams, in, workload.V1, workload.V2)
 	stall := deployment.DeployLimited(workload.V2, p.Ready)
 	stalled, err := deployment.Simulate(p.ModelSpec(), stall)

@@ -16,12 +16,11 @@ const (
 	StepUndo       = "undo"
 )
 
-// Script deploys v1, updates to a v2 that stalls, waits past the progress deadline, and undoes the
-// update.
-func (s StalledUpdateScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	p := params.(*StalledUpdateParams)
+// runScript deploys v1, updates to a v2 that stalls, waits past the progress deadline, and undoes
+// the update.
+func (p *StalledUpdateParams) runScript(ctx context.Context, st *driver.Driver) error {
 	w := workload.DeploymentScript{Deployment: p.DeploymentParams, Driver: st}
-	limit := 2*s.ExpectedDuration(params) + workload.ControllerTimeout
+	limit := 2*p.expectedDuration() + workload.ControllerTimeout
 	return workload.RunInOrder(ctx,
 		func(ctx context.Context) error { return w.Deploy(ctx, workload.V1) },
 		w.Step(workload.StepUpdate, func(ctx context.Context) error {

@@ -4,21 +4,16 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/disruption"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
 // PodsLeftGuard names the guard on pods that remain on the node after a drain.
 const PodsLeftGuard = "left"
 
-var _ scenario.GuardProvider = Scenario{}
-
-// Guards describes the outage guard and the guard on pods left after a drain.
-func (Scenario) Guards() map[string]string {
-	return map[string]string{
-		workload.OutageGuard: workload.OutageDescription,
-		PodsLeftGuard:        "pods that are left on the node at the end of a drain; by default none",
-	}
+// guardDescriptions describes the outage guard and the guard on pods left after a drain.
+var guardDescriptions = map[string]string{
+	workload.OutageGuard: workload.OutageDescription,
+	PodsLeftGuard:        "pods that are left on the node at the end of a drain; by default none",
 }
 
 // guards returns the safety guards. A PDB can work as specified and still be unsafe, by allowing
@@ -26,7 +21,7 @@ func (Scenario) Guards() map[string]string {
 func (k claimBuilder) guards(limits map[string]float64) []judge.Guard {
 	guard := func(id, of string, expected *float64, window series.Window, basis []string) judge.Guard {
 		return judge.Guard{
-			ID: id, Sentence: Scenario{}.Guards()[id], Basis: basis, Series: of,
+			ID: id, Sentence: guardDescriptions[id], Basis: basis, Series: of,
 			Limit: limits[id], Expected: expected, Window: window,
 		}
 	}

@@ -27,9 +27,8 @@ type claimBuilder struct {
 	api, controller disruption.Rules
 }
 
-// Predict simulates the evictions.
-func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := in.Params.(*Params)
+// predict simulates the evictions.
+func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
 	k := claimBuilder{Params: p}
 	k.api, _ = disruption.RulesFor(in.Versions[scenario.Kubernetes])
 	k.controller, _ = disruption.RulesFor(scenario.ControllerManagerVersion(in.Versions))

@@ -18,7 +18,7 @@ var versions = []string{"v1.34.2", "v1.36.3", "v1.37.2", "v1.99.0"}
 
 func predict(t testing.TB, p *eviction.Params, version string) judge.Prediction {
 	t.Helper()
-	out, err := eviction.Scenario{}.Predict(scenario.Input{Params: p, Versions: map[string]string{scenario.Kubernetes: version}})
+	out, err := eviction.Scenario.Predict(p, scenario.Input{Versions: map[string]string{scenario.Kubernetes: version}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,7 +26,7 @@ func predict(t testing.TB, p *eviction.Params, version string) judge.Prediction 
 }
 
 func params(change func(*eviction.Params)) *eviction.Params {
-	p := eviction.Scenario{}.Defaults().(*eviction.Params)
+	p := eviction.Scenario.Defaults()
 	change(p)
 	return p
 }
@@ -50,7 +50,7 @@ func forEachCase(t testing.TB, yield func(name string, p *eviction.Params, versi
 								if budget == eviction.NoPDB {
 									p.Policy, p.Budgets = eviction.PolicyUnset, 1
 								}
-								if err := (eviction.Scenario{}).Check(p, nil); err != nil {
+								if err := eviction.Scenario.Check(p, nil); err != nil {
 									t.Fatal(err)
 								}
 								yield(fmt.Sprintf("%+v at %s", *p, version), p, version)
@@ -79,7 +79,7 @@ func TestClaimsAreWellFormed(t *testing.T) {
 		if len(out.Notes) > 0 {
 			t.Errorf("%s: notes %q", name, out.Notes)
 		}
-		if (eviction.Scenario{}).ExpectedDuration(p) <= 0 {
+		if eviction.Scenario.ExpectedDuration(p) <= 0 {
 			t.Errorf("%s: takes no time", name)
 		}
 	})
@@ -170,7 +170,7 @@ func TestGuardsTakeTheDrillsLimits(t *testing.T) {
 		"all at once, one pod": {kubectl(func(p *eviction.Params) { p.Replicas = 1 }), nil, "gap 0 1, left 0 0"},
 		"all at once, a floor": {kubectl(func(p *eviction.Params) { p.Budget = eviction.PDBMinAvailable }), nil, "gap 0 0, left 0 0"},
 	} {
-		out, err := eviction.Scenario{}.Predict(scenario.Input{Params: c.params, Guards: c.limits,
+		out, err := eviction.Scenario.Predict(c.params, scenario.Input{Guards: c.limits,
 			Versions: map[string]string{scenario.Kubernetes: "v1.37.2"}})
 		if err != nil {
 			t.Fatal(err)
@@ -200,7 +200,7 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 		"replicas: 0 is too small, expected 1 to 100":                                           params(func(p *eviction.Params) { p.Replicas = 0 }),
 		`how: "drains" is unknown, expected evictions | drain | kubectl, did you mean "drain"?`: params(func(p *eviction.Params) { p.Method = "drains" }),
 	} {
-		if err := (eviction.Scenario{}).Check(p, nil); fmt.Sprint(err) != want {
+		if err := eviction.Scenario.Check(p, nil); fmt.Sprint(err) != want {
 			t.Errorf("error %v, want %s", err, want)
 		}
 	}

@@ -47,23 +47,20 @@ type Params struct {
 
 // Scenario evicts the pods of a Deployment, one by one or by draining their node, and checks which
 // evictions a PDB allows.
-type Scenario struct{}
+var Scenario = scenario.Definition[*Params]{
+	Name:    "eviction",
+	Summary: "evict pods or drain their node: what does a PodDisruptionBudget answer, and is there an instant without a ready pod?",
 
-var _ scenario.Scenario = Scenario{}
-
-func (Scenario) Name() string { return "eviction" }
-
-func (Scenario) Summary() string {
-	return "evict pods or drain their node: what does a PodDisruptionBudget answer, and is there an instant without a ready pod?"
+	Guards:           guardDescriptions,
+	Defaults:         defaultParams,
+	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.ScriptedReadiness}),
+	Check:            (*Params).validate,
+	Predict:          (*Params).predict,
+	Script:           (*Params).runScript,
+	ExpectedDuration: (*Params).expectedDuration,
 }
 
-func (Scenario) Needs(any) cluster.Capabilities {
-	return cluster.Capabilities{cluster.ScriptedReadiness}
-}
-
-func (Scenario) Components(cluster.Capabilities) []string { return nil }
-
-func (Scenario) Defaults() any {
+func defaultParams() *Params {
 	return &Params{
 		Replicas: 3, Budget: PDBMinAvailable, Limit: deployment.Int(2), Budgets: 1, Policy: PolicyUnset,
 		Method: MethodEvictions, Evictions: 3, Interval: scenario.Duration(500 * time.Millisecond), MaxIdleRounds: 3,
@@ -71,8 +68,7 @@ func (Scenario) Defaults() any {
 	}
 }
 
-func (Scenario) Check(params any, _ map[string]string) error {
-	p := params.(*Params)
+func (p *Params) validate(map[string]string) error {
 	if err := scenario.CheckBounds(p); err != nil {
 		return err
 	}
@@ -91,8 +87,7 @@ func (Scenario) Check(params any, _ map[string]string) error {
 	return p.workload().Check()
 }
 
-func (Scenario) ExpectedDuration(params any) time.Duration {
-	p := params.(*Params)
+func (p *Params) expectedDuration() time.Duration {
 	trace := p.simulate(newestRules)
 	total := 8*time.Second + p.Quiet.Std() + time.Duration(len(trace.Rows))*500*time.Millisecond
 	pauses := len(trace.Rows)

@@ -34,10 +34,9 @@ type scriptRun struct {
 	unreadyPods map[string]bool
 }
 
-// Script deploys the pods, makes some of them unready, requests evictions, and waits for the result
-// to settle.
-func (s Scenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	p := params.(*Params)
+// runScript deploys the pods, makes some of them unready, requests evictions, and waits for the
+// result to settle.
+func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	r := &scriptRun{Params: p, DeploymentScript: workload.DeploymentScript{Deployment: p.workload(), Driver: st},
 		st: st, unreadyPods: map[string]bool{}}
 	var actions []workload.Action

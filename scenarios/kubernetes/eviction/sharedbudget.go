@@ -28,33 +28,32 @@ type SharedBudgetParams struct {
 
 // SharedBudgetScenario updates several StatefulSets that share one PodDisruptionBudget at the same
 // time, and requests an eviction during the update.
-type SharedBudgetScenario struct{}
+var SharedBudgetScenario = scenario.Definition[*SharedBudgetParams]{
+	Name:    "shared-budget",
+	Summary: "update several StatefulSets under one PodDisruptionBudget: does it hold them back, and what does a drain get meanwhile?",
 
-func (SharedBudgetScenario) Name() string { return "shared-budget" }
-
-func (SharedBudgetScenario) Summary() string {
-	return "update several StatefulSets under one PodDisruptionBudget: does it hold them back, and what does a drain get meanwhile?"
+	Guards:           sharedBudgetGuardDescriptions,
+	Defaults:         defaultSharedBudgetParams,
+	Needs:            scenario.Always[*SharedBudgetParams](cluster.Capabilities{cluster.ScriptedReadiness}),
+	Check:            (*SharedBudgetParams).validate,
+	Predict:          (*SharedBudgetParams).predict,
+	Script:           (*SharedBudgetParams).runScript,
+	ExpectedDuration: (*SharedBudgetParams).expectedDuration,
 }
 
-func (SharedBudgetScenario) Needs(any) cluster.Capabilities {
-	return cluster.Capabilities{cluster.ScriptedReadiness}
-}
-
-func (SharedBudgetScenario) Components(cluster.Capabilities) []string { return nil }
-
-func (SharedBudgetScenario) Defaults() any {
+func defaultSharedBudgetParams() *SharedBudgetParams {
 	return &SharedBudgetParams{Sets: 2, Replicas: 1, MinAvailable: 1}
 }
 
-func (SharedBudgetScenario) Check(params any, _ map[string]string) error {
-	if p := params.(*SharedBudgetParams); p.MinAvailable > p.pods() {
+func (p *SharedBudgetParams) validate(map[string]string) error {
+	if p.MinAvailable > p.pods() {
 		return scenario.NewFieldError("minAvailable", "%d is more than the %d pods that there are", p.MinAvailable, p.pods())
 	}
 	return nil
 }
 
-func (SharedBudgetScenario) ExpectedDuration(params any) time.Duration {
-	return 6*time.Second + time.Duration(params.(*SharedBudgetParams).Replicas)*time.Second
+func (p *SharedBudgetParams) expectedDuration() time.Duration {
+	return 6*time.Second + time.Duration(p.Replicas)*time.Second
 }
 
 func (p *SharedBudgetParams) pods() int { return p.Sets * p.Replicas }
@@ -68,10 +67,10 @@ type sharedBudgetScript struct {
 	*driver.Driver
 }
 
-// Script updates all StatefulSets, requests an eviction partway through, and lets the updates
+// runScript updates all StatefulSets, requests an eviction partway through, and lets the updates
 // finish.
-func (SharedBudgetScenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	s, w := sharedBudgetScript{params.(*SharedBudgetParams), st}, workload.StatefulSetScript{Driver: st}
+func (p *SharedBudgetParams) runScript(ctx context.Context, st *driver.Driver) error {
+	s, w := sharedBudgetScript{p, st}, workload.StatefulSetScript{Driver: st}
 	return workload.RunInOrder(ctx, w.Step(workload.StepDeploy, s.deploy), w.Step(workload.StepUpdate, s.update),
 		w.Step(StepEvictDuringUpdate, s.evict), w.Step(workload.StepSettle, s.settle))
 }

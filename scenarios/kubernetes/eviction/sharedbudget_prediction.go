@@ -20,9 +20,9 @@ const (
 	PodsBelowMinAvailable = "short"
 )
 
-// Guards describes the guard on pods missing below minAvailable.
-func (SharedBudgetScenario) Guards() map[string]string {
-	return map[string]string{PodsBelowMinAvailable: "ready pods that are missing below the budget's minAvailable; by default none"}
+// sharedBudgetGuardDescriptions describes the guard on pods missing below minAvailable.
+var sharedBudgetGuardDescriptions = map[string]string{
+	PodsBelowMinAvailable: "ready pods that are missing below the budget's minAvailable; by default none",
 }
 
 // simulateMidUpdate returns the PDB's status while the last pod of each StatefulSet is unready, and
@@ -39,10 +39,9 @@ func (p *SharedBudgetParams) simulateMidUpdate(rules disruption.Rules) (disrupti
 	return status, answer
 }
 
-// Predict assumes that each StatefulSet replaces one pod at a time, and evaluates the PDB in that
+// predict assumes that each StatefulSet replaces one pod at a time, and evaluates the PDB in that
 // state.
-func (s SharedBudgetScenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := in.Params.(*SharedBudgetParams)
+func (p *SharedBudgetParams) predict(in scenario.Input) (judge.Prediction, error) {
 	rules, _ := disruption.RulesFor(in.Versions[scenario.Kubernetes])
 	sets, _ := statefulset.RulesFor(scenario.ControllerManagerVersion(in.Versions))
 	status, answer := p.simulateMidUpdate(rules)
@@ -64,7 +63,7 @@ func (s SharedBudgetScenario) Predict(in scenario.Input) (judge.Prediction, erro
 			{ID: "final-ready", Sentence: "ready pods of v2 at the end", Basis: updates,
 				Check: judge.Final{Of: workload.ReadyOf(workload.V2), Want: series.Number(float64(p.pods())), Window: claimWindow}},
 		},
-		Guards: []judge.Guard{{ID: PodsBelowMinAvailable, Sentence: s.Guards()[PodsBelowMinAvailable],
+		Guards: []judge.Guard{{ID: PodsBelowMinAvailable, Sentence: sharedBudgetGuardDescriptions[PodsBelowMinAvailable],
 			Basis: updates, Series: PodsBelowMinAvailable, Limit: in.Guards[PodsBelowMinAvailable],
 			Expected: new(p.shortfall([]float64{lower})), Window: claimWindow}},
 		Chart: judge.Chart{Window: claimWindow, Marks: []string{DryRunStatusCode}, Panels: []judge.Panel{

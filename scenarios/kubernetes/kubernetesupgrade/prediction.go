@@ -25,16 +25,16 @@ type claimBuilder struct {
 	changes []componentUpgrade
 }
 
-// Predict returns the effect of the control plane upgrade on each object.
-func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := *in.Params.(*Params)
+// predict returns the effect of the control plane upgrade on each object.
+func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
+	p = new(*p) // the caller's parameters must not change
 	if p.Inventory == nil && p.Manifests != "" {
 		return judge.Prediction{}, bulkapply.ErrNoInventory
 	}
 	if p.Inventory == nil {
 		p.Inventory = inventory(generateWorkloads(p.Copies))
 	}
-	k := claimBuilder{&p, p.upgrades()}
+	k := claimBuilder{p, p.upgrades()}
 	return judge.Prediction{
 		Model: "handover", Claims: k.claims(), Guards: []judge.Guard{k.guard(in.Guards[GuardDisturbed])}, Definitions: definitions(),
 		Computed: k.computed, Tables: k.tables(), TablesFirst: true, Notes: k.notes(),

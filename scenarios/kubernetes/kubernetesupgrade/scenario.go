@@ -30,35 +30,26 @@ type Params struct {
 
 // Scenario upgrades the API server and the controller manager, one minor version at a time, while
 // the workloads are idle.
-type Scenario struct{}
+var Scenario = scenario.Definition[*Params]{
+	Name:    "kubernetes-upgrade",
+	Summary: "replace the control plane by a later Kubernetes while nothing else changes: which workloads does that restart?",
 
-var (
-	_ scenario.Upgrader      = Scenario{}
-	_ scenario.Loader        = Scenario{}
-	_ scenario.Clusterwide   = Scenario{}
-	_ scenario.Exclusive     = Scenario{}
-	_ scenario.GuardProvider = Scenario{}
-)
-
-func (Scenario) Name() string { return "kubernetes-upgrade" }
-
-func (Scenario) Summary() string {
-	return "replace the control plane by a later Kubernetes while nothing else changes: which workloads does that restart?"
+	Guards:      map[string]string{GuardDisturbed: guardSentence},
+	Clusterwide: true,
+	Defaults:    defaultParams,
+	// Needs requires simulated pods, which run on any node that they are bound to.
+	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.ScriptedReadiness}),
+	Check:            (*Params).validate,
+	Predict:          (*Params).predict,
+	Script:           (*Params).runScript,
+	ExpectedDuration: (*Params).expectedDuration,
+	// Other runs cannot share a control plane that is being replaced.
+	Exclusive: scenario.Always[*Params](true),
+	Releases:  (*Params).releasesByComponent,
+	Load:      (*Params).loadFiles,
 }
 
-// Needs requires simulated pods, which run on any node that they are bound to.
-func (Scenario) Needs(any) cluster.Capabilities {
-	return cluster.Capabilities{cluster.ScriptedReadiness}
-}
-
-func (Scenario) Components(cluster.Capabilities) []string { return nil }
-
-func (Scenario) Clusterwide() bool { return true }
-
-// Exclusive returns true, because other runs cannot share a control plane that is being replaced.
-func (Scenario) Exclusive(any) bool { return true }
-
-func (Scenario) Defaults() any {
+func defaultParams() *Params {
 	return &Params{From: "v1.33.4", To: "v1.34.3", Copies: 1, SettleTime: scenario.Duration(3 * time.Second),
 		Watch: scenario.Duration(10 * time.Second)}
 }
@@ -68,8 +59,8 @@ func (p *Params) releases() []string {
 	return slices.Concat([]string{p.From}, p.Through, []string{p.To})
 }
 
-func (Scenario) Releases(params any) map[string][]string {
-	return map[string][]string{scenario.Kubernetes: params.(*Params).releases()}
+func (p *Params) releasesByComponent() map[string][]string {
+	return map[string][]string{scenario.Kubernetes: p.releases()}
 }
 
 // defaultNamespace is used for objects that specify no namespace.
@@ -82,9 +73,8 @@ func (p *Params) read() (*manifest.Workloads, error) {
 	return manifest.ReadWorkloads(p.Manifests, defaultNamespace)
 }
 
-// Load reads the manifests and stores their inventory in the parameters.
-func (Scenario) Load(params any, dir func(string) string) error {
-	p := params.(*Params)
+// loadFiles reads the manifests and stores their inventory in the parameters.
+func (p *Params) loadFiles(dir func(string) string) error {
 	p.Manifests = manifest.Locate(dir("fleet"), p.Manifests)
 	f, err := p.read()
 	if err != nil {
@@ -94,10 +84,9 @@ func (Scenario) Load(params any, dir func(string) string) error {
 	return nil
 }
 
-// Check enforces the version skew policy: no downgrades, and one minor version at a time
+// validate enforces the version skew policy: no downgrades, and one minor version at a time
 // (https://kubernetes.io/releases/version-skew-policy/).
-func (Scenario) Check(params any, _ map[string]string) error {
-	p := params.(*Params)
+func (p *Params) validate(map[string]string) error {
 	all := p.releases()
 	for i, release := range all {
 		field := "to"
@@ -132,18 +121,13 @@ func minor(release string) int {
 	return n
 }
 
-// ExpectedDuration adds up the setup time, the waits after each component upgrade, and a short time
+// expectedDuration adds up the setup time, the waits after each component upgrade, and a short time
 // per workload.
-func (Scenario) ExpectedDuration(params any) time.Duration {
-	p := params.(*Params)
+func (p *Params) expectedDuration() time.Duration {
 	changes := 2 * time.Duration(len(p.releases())-1)
 	members := 0
 	if p.Inventory != nil {
 		members = len(p.Inventory.Objects)
 	}
 	return 20*time.Second + changes*(p.Watch.Std()+p.SettleTime.Std()+5*time.Second) + time.Duration(members)*300*time.Millisecond
-}
-
-func (Scenario) Guards() map[string]string {
-	return map[string]string{GuardDisturbed: guardSentence}
 }

@@ -45,9 +45,8 @@ func (c componentUpgrade) step(what string) string {
 	return fmt.Sprintf("%s %s %s", what, c.component, c.to)
 }
 
-// Script deploys the workloads and then upgrades the control plane.
-func (Scenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	p := params.(*Params)
+// runScript deploys the workloads and then upgrades the control plane.
+func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	if p.Inventory == nil {
 		return bulkapply.ErrNoInventory
 	}

@@ -25,9 +25,8 @@ type claimBuilder struct {
 	p *Params
 }
 
-// Predict derives the claims from the revision history model or from the ownership rules.
-func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := in.Params.(*Params)
+// predict derives the claims from the revision history model or from the ownership rules.
+func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
 	k := claimBuilder{workload.NewClaimBuilder(p.DeploymentParams, in, p.versions()...), p}
 	k.NoPods = p.Replicas == 0
 	out := k.BasePrediction()

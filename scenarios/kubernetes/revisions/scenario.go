@@ -36,34 +36,27 @@ type Params struct {
 }
 
 // Scenario tests an undo, the adoption of pods, or the deletion of a Deployment.
-type Scenario struct{}
+var Scenario = scenario.Definition[*Params]{
+	Name:    "revisions",
+	Summary: "undo, adoption and deletion: which revisions remain, whom does a ReplicaSet own, what goes with its owner?",
 
-var (
-	_ scenario.Scenario  = Scenario{}
-	_ scenario.Exclusive = Scenario{}
-)
-
-func (Scenario) Name() string { return "revisions" }
-
-func (Scenario) Summary() string {
-	return "undo, adoption and deletion: which revisions remain, whom does a ReplicaSet own, what goes with its owner?"
+	Defaults:         defaultParams,
+	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.ScriptedReadiness}),
+	Check:            (*Params).validate,
+	Predict:          (*Params).predict,
+	Script:           (*Params).runScript,
+	ExpectedDuration: (*Params).expectedDuration,
+	Exclusive:        (*Params).isExclusive,
 }
 
-func (Scenario) Needs(any) cluster.Capabilities {
-	return cluster.Capabilities{cluster.ScriptedReadiness}
-}
-
-func (Scenario) Components(cluster.Capabilities) []string { return nil }
-
-func (Scenario) Defaults() any {
+func defaultParams() *Params {
 	return &Params{
 		DeploymentParams: workload.DefaultDeployment(2),
 		Action:           ActionUndo, ToRevision: 1, Propagation: PropagationBackground, Quiet: workload.DefaultQuietPeriod,
 	}
 }
 
-func (Scenario) Check(params any, _ map[string]string) error {
-	p := params.(*Params)
+func (p *Params) validate(map[string]string) error {
 	if err := p.DeploymentParams.Check(); err != nil {
 		return err
 	}
@@ -77,13 +70,12 @@ func (Scenario) Check(params any, _ map[string]string) error {
 	return nil
 }
 
-// Exclusive reports whether the Deployment is large enough to need a dedicated cluster.
-func (Scenario) Exclusive(params any) bool {
-	return workload.NeedsDedicatedCluster(params.(*Params).Replicas)
+// isExclusive reports whether the Deployment is large enough to need a dedicated cluster.
+func (p *Params) isExclusive() bool {
+	return workload.NeedsDedicatedCluster(p.Replicas)
 }
 
-func (Scenario) ExpectedDuration(params any) time.Duration {
-	p := params.(*Params)
+func (p *Params) expectedDuration() time.Duration {
 	rollouts := map[string]int{ActionUndo: 4, ActionUndoTo: 4, ActionAdopt: 2, ActionDelete: 3}[p.Action]
 	each := 2*time.Second + p.Linger.Std() + time.Duration(p.MinReadySeconds*max(1, p.Replicas))*time.Second +
 		time.Duration(p.Replicas)*200*time.Millisecond

@@ -16,7 +16,7 @@ var versions = []string{"v1.34.2", "v1.36.3", "v1.37.2", "v1.99.0"}
 
 // params returns the default parameters with change applied.
 func params(change func(*revisions.Params)) *revisions.Params {
-	p := revisions.Scenario{}.Defaults().(*revisions.Params)
+	p := revisions.Scenario.Defaults()
 	if change != nil {
 		change(p)
 	}
@@ -27,7 +27,7 @@ func check(p *revisions.Params) error {
 	if err := scenario.CheckBounds(p); err != nil {
 		return err
 	}
-	return revisions.Scenario{}.Check(p, nil)
+	return revisions.Scenario.Check(p, nil)
 }
 
 // forEachCase calls yield with parameters that cover all branches of the prediction.
@@ -58,7 +58,7 @@ func forEachCase(yield func(name, version string, p *revisions.Params)) {
 
 func predict(t testing.TB, version string, p *revisions.Params) judge.Prediction {
 	t.Helper()
-	out, err := revisions.Scenario{}.Predict(scenario.Input{Params: p, Versions: map[string]string{scenario.Kubernetes: version}})
+	out, err := revisions.Scenario.Predict(p, scenario.Input{Versions: map[string]string{scenario.Kubernetes: version}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -29,11 +29,10 @@ type scriptRun struct {
 	limit time.Duration
 }
 
-// Script deploys v1 and runs the selected action.
-func (s Scenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	p := params.(*Params)
+// runScript deploys v1 and runs the selected action.
+func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	run := &scriptRun{workload.DeploymentScript{Deployment: p.DeploymentParams, Driver: st}, p,
-		2*s.ExpectedDuration(params) + workload.ControllerTimeout}
+		2*p.expectedDuration() + workload.ControllerTimeout}
 	actions := []workload.Action{func(ctx context.Context) error { return run.Deploy(ctx, workload.V1) }}
 	switch p.Action {
 	case ActionAdopt:

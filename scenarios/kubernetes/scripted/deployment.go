@@ -17,15 +17,14 @@ import (
 )
 
 // DeploymentScenario runs a user-defined script on a Deployment.
-type DeploymentScenario struct{ base }
+var DeploymentScenario = define(scenario.Definition[*deploymentParams]{
+	Name:    "deployment",
+	Summary: "any script on any Deployment: updates that fail, roll backs and scaling, in the order that you give",
 
-func (DeploymentScenario) Name() string { return "deployment" }
+	Defaults: defaultdeploymentParams,
+})
 
-func (DeploymentScenario) Summary() string {
-	return "any script on any Deployment: updates that fail, roll backs and scaling, in the order that you give"
-}
-
-func (DeploymentScenario) Defaults() any {
+func defaultdeploymentParams() *deploymentParams {
 	return &deploymentParams{workload.DefaultDeployment(10), defaultScriptParams(MoveBadUpdate, "scale 15", MoveRollBack)}
 }
 

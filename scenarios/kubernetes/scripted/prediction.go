@@ -11,17 +11,17 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Guards describes the outage and shortfall guards.
-func (base) Guards() map[string]string {
+// guardDescriptions describes the outage and shortfall guards.
+func guardDescriptions() map[string]string {
 	return map[string]string{
 		workload.OutageGuard: workload.OutageDescription,
 		workload.Shortfall:   "ready pods that are missing below replicas - unavailable, at the fewest replicas of the script; by default none",
 	}
 }
 
-// Predict simulates the script on the model.
-func (b base) Predict(in scenario.Input) (judge.Prediction, error) {
-	c, err := simulate(in.Params, in.Versions)
+// predict simulates the script on the model.
+func predict[P scenarioParams](p P, in scenario.Input) (judge.Prediction, error) {
+	c, err := simulate(p, in.Versions)
 	if err != nil {
 		return judge.Prediction{}, err
 	}
@@ -33,14 +33,14 @@ func (b base) Predict(in scenario.Input) (judge.Prediction, error) {
 		floor, lower = min(floor, l.minReady), min(lower, l.lowestReady())
 	}
 	out.Claims = append(out.Claims,
-		workload.QuietClaim(podCountsCheck{want: c.podCounts()}.Series(), in.Params.(scenarioParams).scriptParams().Quiet.Std()))
+		workload.QuietClaim(podCountsCheck{want: c.podCounts()}.Series(), p.scriptParams().Quiet.Std()))
 	out.Definitions = append(out.Definitions, workload.OutageDefinition(), series.Definition{
 		Name: workload.Shortfall, Unit: "pods", Doc: "ready pods that are missing below the lower fence",
 		Derive: &series.Derived{Inputs: []string{workload.Ready},
 			Value: func(in []float64) float64 { return max(0, float64(floor)-in[0]) }},
 	})
 	guard := func(id string, worst int) judge.Guard {
-		return judge.Guard{ID: id, Sentence: b.Guards()[id], Basis: []string{"the ready pods of all versions"}, Series: id,
+		return judge.Guard{ID: id, Sentence: guardDescriptions()[id], Basis: []string{"the ready pods of all versions"}, Series: id,
 			Limit: judge.LimitOf(in.Guards, id, 0), Expected: new(float64(max(0, worst))), Window: all}
 	}
 	out.Guards = []judge.Guard{guard(workload.OutageGuard, 1-lower), guard(workload.Shortfall, floor-lower)}

@@ -35,8 +35,7 @@ type scenarioParams interface {
 const maxMoves = 20
 
 // simulate runs the script on the model. An error names the invalid parameter or move.
-func simulate(params any, versions map[string]string) (*simulation, error) {
-	s := params.(scenarioParams)
+func simulate(s scenarioParams, versions map[string]string) (*simulation, error) {
 	if n := len(s.scriptParams().Script); n == 0 || n > maxMoves {
 		return nil, scenario.NewFieldError("script", "%d moves, expected 1 to %d", n, maxMoves)
 	}
@@ -64,21 +63,16 @@ func simulateScript(s scenarioParams, versions map[string]string, script []strin
 	return c, nil
 }
 
-// base implements the methods that both scenarios share.
-type base struct{}
-
-func (base) Needs(any) cluster.Capabilities { return cluster.Capabilities{cluster.ScriptedReadiness} }
-
-func (base) Components(cluster.Capabilities) []string { return nil }
-
-func (base) Check(params any, versions map[string]string) error {
-	_, err := simulate(params, versions)
-	return err
-}
-
-// Exclusive reports whether the workload is large enough to need a dedicated cluster.
-func (base) Exclusive(params any) bool {
-	return workload.NeedsDedicatedCluster(maxReplicas(params.(scenarioParams)))
+// define completes d with what both scenarios share.
+func define[P scenarioParams](d scenario.Definition[P]) scenario.Definition[P] {
+	d.Needs = scenario.Always[P](cluster.Capabilities{cluster.ScriptedReadiness})
+	d.Check = func(p P, versions map[string]string) error {
+		_, err := simulate(p, versions)
+		return err
+	}
+	d.Exclusive = func(p P) bool { return workload.NeedsDedicatedCluster(maxReplicas(p)) }
+	d.Guards, d.Predict, d.Script, d.ExpectedDuration = guardDescriptions(), predict[P], runScript[P], expectedDuration[P]
+	return d
 }
 
 // maxReplicas returns the largest replica count that the script reaches.
@@ -92,9 +86,8 @@ func maxReplicas(s scenarioParams) int {
 	return n
 }
 
-// ExpectedDuration assumes that each move replaces the pods in four batches.
-func (base) ExpectedDuration(params any) time.Duration {
-	s := params.(scenarioParams)
+// expectedDuration assumes that each move replaces the pods in four batches.
+func expectedDuration[P scenarioParams](s P) time.Duration {
 	_, pod := s.size()
 	p := s.scriptParams()
 	return 3*time.Second + p.Quiet.Std() +

@@ -25,13 +25,12 @@ func (l phase) steps(i int) series.Window {
 	return series.Window{From: fmt.Sprintf("%d %s", i+1, l.move), To: fmt.Sprintf("%d pods become ready", i+1)}
 }
 
-// Script applies each move and waits for the pod counts that the model predicts.
-func (base) Script(ctx context.Context, params any, st *driver.Driver) error {
-	c, err := simulate(params, st.Versions)
+// runScript applies each move and waits for the pod counts that the model predicts.
+func runScript[P scenarioParams](s P, ctx context.Context, st *driver.Driver) error {
+	c, err := simulate(s, st.Versions)
 	if err != nil {
 		return err
 	}
-	s := params.(scenarioParams)
 	_, pod := s.size()
 	startup := s.scriptParams().Startup.Std()
 	r := scriptRun{s.actor(st), st, c.versions, startup,

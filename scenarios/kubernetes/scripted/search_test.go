@@ -27,17 +27,17 @@ func TestTheShortestScriptIsFound(t *testing.T) {
 		of                        scenario.Scenario
 		set, releases, what, want string
 	}{
-		{DeploymentScenario{}, `{}`, "v1.34.3", "gap", ""},
-		{DeploymentScenario{}, `{}`, "v1.34.3", "short", "bad update, scale 5, scale 15, bad update, scale 10"},
-		{DeploymentScenario{}, `{"strategy":"Recreate"}`, "v1.34.3", "gap", "update"},
-		{DeploymentScenario{}, `{"strategy":"Recreate"}`, "v1.33.4 v1.34.3", "gap", ""},
-		{StatefulSetScenario{}, `{}`, "v1.34.3", FaultStuck, "bad update, update"},
-		{StatefulSetScenario{}, `{}`, "v1.34.3", "gap", "bad update, scale 1"},
-		{StatefulSetScenario{}, parallel, "v1.34.3", FaultStuck, ""},
-		{StatefulSetScenario{}, parallel, "v1.34.3 v1.35.0", FaultStuck, "bad update, update"},
-		{StatefulSetScenario{}, `{"policy":"Parallel","replicas":6,"maxUnavailable":2}`, "v1.34.3 v1.35.0",
+		{DeploymentScenario.Erase(), `{}`, "v1.34.3", "gap", ""},
+		{DeploymentScenario.Erase(), `{}`, "v1.34.3", "short", "bad update, scale 5, scale 15, bad update, scale 10"},
+		{DeploymentScenario.Erase(), `{"strategy":"Recreate"}`, "v1.34.3", "gap", "update"},
+		{DeploymentScenario.Erase(), `{"strategy":"Recreate"}`, "v1.33.4 v1.34.3", "gap", ""},
+		{StatefulSetScenario.Erase(), `{}`, "v1.34.3", FaultStuck, "bad update, update"},
+		{StatefulSetScenario.Erase(), `{}`, "v1.34.3", "gap", "bad update, scale 1"},
+		{StatefulSetScenario.Erase(), parallel, "v1.34.3", FaultStuck, ""},
+		{StatefulSetScenario.Erase(), parallel, "v1.34.3 v1.35.0", FaultStuck, "bad update, update"},
+		{StatefulSetScenario.Erase(), `{"policy":"Parallel","replicas":6,"maxUnavailable":2}`, "v1.34.3 v1.35.0",
 			FaultStuck, "bad update, update"},
-		{StatefulSetScenario{}, parallel, "v1.34.3 v1.35.4", FaultDiverged, ""},
+		{StatefulSetScenario.Erase(), parallel, "v1.34.3 v1.35.4", FaultDiverged, ""},
 	} {
 		got := ""
 		for _, f := range (Search{paramsOf(t, c.of, c.set), strings.Fields(c.releases), DefaultSearchLimits()}).Run(t.Context(), 5).Found {
@@ -46,7 +46,7 @@ func TestTheShortestScriptIsFound(t *testing.T) {
 			}
 		}
 		if got != c.want {
-			t.Errorf("%s %s on %s: %s after %q, want %q", c.of.Name(), c.set, c.releases, c.what, got, c.want)
+			t.Errorf("%s %s on %s: %s after %q, want %q", c.of.Name, c.set, c.releases, c.what, got, c.want)
 		}
 	}
 }
@@ -60,9 +60,9 @@ func TestDeduplicationLosesNoFault(t *testing.T) {
 		moves++
 	}
 	for _, params := range []any{
-		paramsOf(t, DeploymentScenario{}, `{"replicas":3,"maxSurge":"100%","maxUnavailable":0}`),
-		paramsOf(t, StatefulSetScenario{}, `{"partition":1}`),
-		paramsOf(t, StatefulSetScenario{}, `{"policy":"Parallel"}`),
+		paramsOf(t, DeploymentScenario.Erase(), `{"replicas":3,"maxSurge":"100%","maxUnavailable":0}`),
+		paramsOf(t, StatefulSetScenario.Erase(), `{"partition":1}`),
+		paramsOf(t, StatefulSetScenario.Erase(), `{"policy":"Parallel"}`),
 	} {
 		s := Search{params, []string{"v1.34.3"}, DefaultSearchLimits()}
 		all, forms := map[FaultKind]int{}, map[string]bool{}
@@ -101,14 +101,14 @@ func TestInvalidMovesAreReported(t *testing.T) {
 		of           scenario.Scenario
 		script, want string
 	}{
-		{DeploymentScenario{}, ``, "0 moves, expected 1 to 20"},
-		{DeploymentScenario{}, `"update","rollback"`, `script[1]: unknown move "rollback", did you mean "roll back"`},
-		{DeploymentScenario{}, `"roll back"`, "no update to roll back"},
-		{DeploymentScenario{}, `"delete 1"`, "unknown move"},
-		{DeploymentScenario{}, `"scale N"`, "expected a number"},
-		{DeploymentScenario{}, `"scale 0"`, "expected 1 to 3000 replicas"},
-		{StatefulSetScenario{}, `"delete 3"`, "no pod at ordinal 3"},
-		{StatefulSetScenario{}, `"bad update","break"`, "v2 has no ready pod"},
+		{DeploymentScenario.Erase(), ``, "0 moves, expected 1 to 20"},
+		{DeploymentScenario.Erase(), `"update","rollback"`, `script[1]: unknown move "rollback", did you mean "roll back"`},
+		{DeploymentScenario.Erase(), `"roll back"`, "no update to roll back"},
+		{DeploymentScenario.Erase(), `"delete 1"`, "unknown move"},
+		{DeploymentScenario.Erase(), `"scale N"`, "expected a number"},
+		{DeploymentScenario.Erase(), `"scale 0"`, "expected 1 to 3000 replicas"},
+		{StatefulSetScenario.Erase(), `"delete 3"`, "no pod at ordinal 3"},
+		{StatefulSetScenario.Erase(), `"bad update","break"`, "v2 has no ready pod"},
 	} {
 		if err := c.of.Check(paramsOf(t, c.of, `{"script":[`+c.script+`]}`), nil); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", c.script, err, c.want)

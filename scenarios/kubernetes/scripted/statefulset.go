@@ -20,15 +20,14 @@ import (
 )
 
 // StatefulSetScenario runs a user-defined script on a StatefulSet.
-type StatefulSetScenario struct{ base }
+var StatefulSetScenario = define(scenario.Definition[*statefulParams]{
+	Name:    "statefulset",
+	Summary: "any script on any StatefulSet: updates that fail, roll backs, scaling, partitions and deleted pods",
 
-func (StatefulSetScenario) Name() string { return "statefulset" }
+	Defaults: defaultstatefulParams,
+})
 
-func (StatefulSetScenario) Summary() string {
-	return "any script on any StatefulSet: updates that fail, roll backs, scaling, partitions and deleted pods"
-}
-
-func (StatefulSetScenario) Defaults() any {
+func defaultstatefulParams() *statefulParams {
 	return &statefulParams{workload.DefaultStatefulSet(3), defaultScriptParams(MoveBadUpdate, MoveRollBack, "delete 2")}
 }
 

@@ -4,18 +4,15 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/statefulset"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
 // UnreadyGuard names the guard, and its series, on pods that are unready at the same time.
 const UnreadyGuard = "unready"
 
-var _ scenario.GuardProvider = Scenario{}
-
-// Guards describes the guard on unready pods.
-func (Scenario) Guards() map[string]string {
-	return map[string]string{UnreadyGuard: "pods of the set that are not ready at once; by default 1, which is what an update of one pod at a time costs"}
+// guardDescriptions describes the guard on unready pods.
+var guardDescriptions = map[string]string{
+	UnreadyGuard: "pods of the set that are not ready at once; by default 1, which is what an update of one pod at a time costs",
 }
 
 func unready() series.Definition {
@@ -27,7 +24,7 @@ func unready() series.Definition {
 
 func (k claimBuilder) guard(limits map[string]float64) judge.Guard {
 	g := judge.Guard{
-		ID: UnreadyGuard, Sentence: Scenario{}.Guards()[UnreadyGuard], Series: UnreadyGuard,
+		ID: UnreadyGuard, Sentence: guardDescriptions[UnreadyGuard], Series: UnreadyGuard,
 		Limit: judge.LimitOf(limits, UnreadyGuard, 1), Window: ClaimWindow,
 		Basis: k.basis(append(k.updateRules(), statefulset.RuleBudget, statefulset.RuleMaxUnavailable)...),
 	}

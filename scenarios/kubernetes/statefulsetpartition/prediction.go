@@ -22,10 +22,9 @@ type claimBuilder struct {
 	storesMaxUnavailable bool // the API server keeps the field
 }
 
-// Predict simulates the script once. The deletion order, each ordinal's revisions and the minimum
+// predict simulates the script once. The deletion order, each ordinal's revisions and the minimum
 // number of ready pods are the same in all runs, as a randomized test verifies.
-func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := in.Params.(*Params)
+func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
 	rules, spec := p.Model(in.Versions)
 	k := claimBuilder{p, rules, spec, p.simulate(rules, spec, settleInOrder), workload.StoresMaxUnavailable(in.Versions)}
 	out := p.BasePrediction(in.Versions)

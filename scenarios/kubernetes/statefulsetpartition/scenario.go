@@ -26,23 +26,20 @@ type Params struct {
 // Scenario updates a StatefulSet from the highest ordinal down to a partition and then lowers the
 // partition. Alternatively, one new pod never becomes ready, and the scenario checks whether
 // rolling back the template replaces it.
-type Scenario struct{}
+var Scenario = scenario.Definition[*Params]{
+	Name:    "statefulset-partition",
+	Summary: "update a StatefulSet down to a partition, then lower it: which ordinals move, in which order, and what if one is stuck?",
 
-var _ scenario.Scenario = Scenario{}
-
-func (Scenario) Name() string { return "statefulset-partition" }
-
-func (Scenario) Summary() string {
-	return "update a StatefulSet down to a partition, then lower it: which ordinals move, in which order, and what if one is stuck?"
+	Guards:           guardDescriptions,
+	Defaults:         defaultParams,
+	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.ScriptedReadiness}),
+	Check:            (*Params).validate,
+	Predict:          (*Params).predict,
+	Script:           (*Params).runScript,
+	ExpectedDuration: (*Params).expectedDuration,
 }
 
-func (Scenario) Needs(any) cluster.Capabilities {
-	return cluster.Capabilities{cluster.ScriptedReadiness}
-}
-
-func (Scenario) Components(cluster.Capabilities) []string { return nil }
-
-func (Scenario) Defaults() any {
+func defaultParams() *Params {
 	set := workload.DefaultStatefulSet(5)
 	set.Partition = 2
 	return &Params{
@@ -51,8 +48,7 @@ func (Scenario) Defaults() any {
 	}
 }
 
-func (Scenario) Check(params any, _ map[string]string) error {
-	p := params.(*Params)
+func (p *Params) validate(map[string]string) error {
 	if p.Stuck == None {
 		return nil
 	}
@@ -74,8 +70,7 @@ func (p *Params) idleTime() time.Duration {
 	return 2*(p.Startup.Std()+p.Linger.Std()) + time.Second
 }
 
-func (Scenario) ExpectedDuration(params any) time.Duration {
-	p := params.(*Params)
+func (p *Params) expectedDuration() time.Duration {
 	moved := max(0, p.Replicas-p.Partition)
 	if p.ThenPartition != None {
 		moved = max(moved, p.Replicas-p.ThenPartition)

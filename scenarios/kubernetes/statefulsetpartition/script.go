@@ -18,12 +18,11 @@ const (
 	StepDeleteStuckPod    = "delete the stuck pod by hand"
 )
 
-// Script deploys v1 and updates it to v2 down to the partition. It then either lowers the
+// runScript deploys v1 and updates it to v2 down to the partition. It then either lowers the
 // partition, or rolls back the template and deletes the stuck pod.
-func (s Scenario) Script(ctx context.Context, params any, st *driver.Driver) error {
-	p := params.(*Params)
+func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	r := scriptRun{p, workload.StatefulSetScript{StatefulSet: p.StatefulSetParams, Driver: st},
-		2*s.ExpectedDuration(params) + workload.ControllerTimeout}
+		2*p.expectedDuration() + workload.ControllerTimeout}
 	actions := []workload.Action{
 		func(ctx context.Context) error { return r.w.Deploy(ctx, workload.V1) },
 		r.w.Step(workload.StepUpdate, r.update),

@@ -38,15 +38,15 @@ func forEachCase(t *testing.T, yield func(name string, p *Params, in scenario.In
 			"stuck and more": func(p *Params) { p.Stuck, p.Partition, p.MaxUnavailable = 3, 1, intorpercent.IntOrPercent{Value: 2} },
 		} {
 			for _, version := range versions {
-				p := Scenario{}.Defaults().(*Params)
+				p := Scenario.Defaults()
 				p.Policy = string(policy)
 				change(p)
-				if err := (Scenario{}).Check(p, nil); err != nil {
+				if err := Scenario.Check(p, nil); err != nil {
 					t.Fatal(err)
 				}
 				n++
 				yield(fmt.Sprintf("%s, %s, %s", name, policy, version), p,
-					scenario.Input{Params: p, Versions: map[string]string{scenario.Kubernetes: version}})
+					scenario.Input{Versions: map[string]string{scenario.Kubernetes: version}})
 			}
 		}
 	}
@@ -55,9 +55,9 @@ func forEachCase(t *testing.T, yield func(name string, p *Params, in scenario.In
 	}
 }
 
-func predict(t *testing.T, in scenario.Input) judge.Prediction {
+func predict(t *testing.T, params *Params, in scenario.Input) judge.Prediction {
 	t.Helper()
-	p, err := Scenario{}.Predict(in)
+	p, err := Scenario.Predict(params, in)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,16 +66,16 @@ func predict(t *testing.T, in scenario.Input) judge.Prediction {
 
 func TestPredictionsUseDefinedSeries(t *testing.T) {
 	t.Parallel()
-	forEachCase(t, func(name string, _ *Params, in scenario.Input) {
-		p := predict(t, in)
+	forEachCase(t, func(name string, params *Params, in scenario.Input) {
+		p := predict(t, params, in)
 		scenariotest.CheckSeriesDefined(t, name, p)
 	})
 }
 
 func TestClaimsAreWellFormed(t *testing.T) {
 	t.Parallel()
-	forEachCase(t, func(name string, _ *Params, in scenario.Input) {
-		p := predict(t, in)
+	forEachCase(t, func(name string, params *Params, in scenario.Input) {
+		p := predict(t, params, in)
 		scenariotest.CheckWellFormed(t, name, p)
 		if first := p.Tables[0].Rows[0][0]; first != "start" {
 			t.Errorf("%s: the first row is %q", name, first)
@@ -101,9 +101,9 @@ func predicted(t *testing.T, p judge.Prediction, ids ...string) []string {
 // version groups handle a stuck Parallel StatefulSet differently.
 func TestVersionsDiffer(t *testing.T) {
 	t.Parallel()
-	two := Scenario{}.Defaults().(*Params)
+	two := Scenario.Defaults()
 	two.MaxUnavailable = intorpercent.IntOrPercent{Value: 2}
-	stuck := Scenario{}.Defaults().(*Params)
+	stuck := Scenario.Defaults()
 	stuck.Policy, stuck.Partition, stuck.Stuck = string(statefulset.Parallel), 0, 2
 	for version, want := range map[string][]string{
 		"v1.34.2": {"unset", "lowest exactly 4 pods", "leaving: 4 → 3 → 2 → 4 → 3 → 2", "lowest exactly 3 pods"},
@@ -113,8 +113,8 @@ func TestVersionsDiffer(t *testing.T) {
 		"v1.37.2": {"2", "lowest exactly 3 pods", "leaving: 4 → 3 → 2 → 2 → 4 → 3", "lowest exactly 4 pods"},
 	} {
 		on := map[string]string{scenario.Kubernetes: version}
-		got := predicted(t, predict(t, scenario.Input{Params: two, Versions: on}), "max-unavailable", "least-ready")
-		got = append(got, predicted(t, predict(t, scenario.Input{Params: stuck, Versions: on}), "order", "least-ready")...)
+		got := predicted(t, predict(t, two, scenario.Input{Versions: on}), "max-unavailable", "least-ready")
+		got = append(got, predicted(t, predict(t, stuck, scenario.Input{Versions: on}), "order", "least-ready")...)
 		if !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", version, got, want)
 		}
@@ -125,7 +125,7 @@ func TestVersionsDiffer(t *testing.T) {
 // older, honours it. Otherwise the prediction must have a note.
 func TestBothGatesMustBeOn(t *testing.T) {
 	t.Parallel()
-	p := Scenario{}.Defaults().(*Params)
+	p := Scenario.Defaults()
 	p.MaxUnavailable = intorpercent.IntOrPercent{Value: 2}
 	for _, c := range []struct{ server, manager, field, least, notes string }{
 		{"v1.37.2", "v1.37.2", "2", "lowest exactly 3 pods", "[]"},
@@ -134,8 +134,8 @@ func TestBothGatesMustBeOn(t *testing.T) {
 		{"v1.36.0", "v1.35.0", "unset", "lowest exactly 4 pods",
 			"[v1.36.0 drops maxUnavailable: the gate MaxUnavailableStatefulSet is off in its API server]"},
 	} {
-		in := scenario.Input{Params: p, Versions: map[string]string{scenario.Kubernetes: c.server, scenario.ControllerManager: c.manager}}
-		prediction := predict(t, in)
+		in := scenario.Input{Versions: map[string]string{scenario.Kubernetes: c.server, scenario.ControllerManager: c.manager}}
+		prediction := predict(t, p, in)
 		if got := predicted(t, prediction, "max-unavailable", "least-ready"); !slices.Equal(got, []string{c.field, c.least}) {
 			t.Errorf("%s with %s: %q", c.server, c.manager, got)
 		}
@@ -161,10 +161,10 @@ func TestTheGuardTakesTheDrillsLimit(t *testing.T) {
 		{func(p *Params) { p.MaxUnavailable, p.Startup = intorpercent.IntOrPercent{Value: 2}, 0 }, nil, 1, nil},
 		{func(p *Params) { p.Partition, p.ThenPartition = 9, None }, nil, 1, new(0.0)},
 	} {
-		p := Scenario{}.Defaults().(*Params)
+		p := Scenario.Defaults()
 		c.change(p)
-		in := scenario.Input{Params: p, Versions: map[string]string{scenario.Kubernetes: "v1.37.2"}, Guards: c.limits}
-		g := predict(t, in).Guards[0]
+		in := scenario.Input{Versions: map[string]string{scenario.Kubernetes: "v1.37.2"}, Guards: c.limits}
+		g := predict(t, p, in).Guards[0]
 		if g.ID != UnreadyGuard || g.Limit != c.limit || (g.Expected == nil) != (c.expected == nil) ||
 			g.Expected != nil && *g.Expected != *c.expected {
 			t.Errorf("limits %v: %+v", c.limits, g)
@@ -184,11 +184,11 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 		"thenPartition: -2 is too small, expected -1 to 1000":             func(p *Params) { p.ThenPartition = -2 },
 		"replicas: 51 is too large, expected 0 to 50":                     func(p *Params) { p.Replicas = 51 },
 	} {
-		p := Scenario{}.Defaults().(*Params)
+		p := Scenario.Defaults()
 		change(p)
 		err := scenario.CheckBounds(p)
 		if err == nil {
-			err = Scenario{}.Check(p, nil)
+			err = Scenario.Check(p, nil)
 		}
 		if got := fmt.Sprint(err); got != want {
 			t.Errorf("error %q, want %q", got, want)
@@ -202,7 +202,7 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 func TestPredictionIsIndependentOfPodTiming(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
-		p := Scenario{}.Defaults().(*Params)
+		p := Scenario.Defaults()
 		p.Replicas = rapid.IntRange(1, 7).Draw(rt, "replicas")
 		p.Partition = rapid.IntRange(0, 8).Draw(rt, "partition")
 		p.ThenPartition = rapid.IntRange(None, 8).Draw(rt, "then")

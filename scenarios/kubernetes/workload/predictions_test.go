@@ -19,18 +19,18 @@ func TestDeploymentPredictionsAreWellFormed(t *testing.T) {
 		scenario scenario.Scenario
 		params   []string
 	}{
-		{deployments.RollingUpdateScenario{}, []string{
+		{deployments.RollingUpdateScenario.Erase(), []string{
 			`{}`, `{"replicas":0}`, `{"replicas":1}`, `{"strategy":"Recreate","linger":"2s"}`, `{"linger":"2s"}`, `{"replicas":1000}`,
 			`{"meanwhile":"scale","scaleTo":0}`, `{"meanwhile":"rollover"}`, `{"revisionHistoryLimit":0}`,
 			`{"preStop":"3s"}`, `{"maxSurge":0,"maxUnavailable":"100%","startup":"4s"}`, `{"rate":0}`,
 		}},
-		{deployments.SingleReplicaRestartScenario{}, []string{
+		{deployments.SingleReplicaRestartScenario.Erase(), []string{
 			`{}`, `{"maxSurge":0,"maxUnavailable":1}`, `{"strategy":"Recreate","linger":"2s"}`, `{"budget":true}`,
 			`{"minReadySeconds":4,"flap":true}`, `{"linger":"2s","revisionHistoryLimit":0}`,
 			`{"shutdown":"exit"}`, `{"maxSurge":0,"maxUnavailable":1,"preStop":"3s"}`, `{"startup":"0s"}`,
 		}},
-		{deployments.StalledUpdateScenario{}, []string{`{}`, `{"ready":3}`, `{"strategy":"Recreate"}`, `{"revisionHistoryLimit":0}`}},
-		{deployments.ScalingScenario{}, []string{`{}`, `{"replicas":1,"sizes":[12,3,0,2]}`}},
+		{deployments.StalledUpdateScenario.Erase(), []string{`{}`, `{"ready":3}`, `{"strategy":"Recreate"}`, `{"revisionHistoryLimit":0}`}},
+		{deployments.ScalingScenario.Erase(), []string{`{}`, `{"replicas":1,"sizes":[12,3,0,2]}`}},
 	} {
 		for _, text := range c.params {
 			params := c.scenario.Defaults()
@@ -38,7 +38,7 @@ func TestDeploymentPredictionsAreWellFormed(t *testing.T) {
 				t.Fatal(err)
 			}
 			if err := c.scenario.Check(params, nil); err != nil {
-				t.Fatalf("%s %s: %v", c.scenario.Name(), text, err)
+				t.Fatalf("%s %s: %v", c.scenario.Name, text, err)
 			}
 			for _, provider := range cluster.Providers() {
 				on := cluster.CapabilitiesOf(provider)
@@ -46,8 +46,8 @@ func TestDeploymentPredictionsAreWellFormed(t *testing.T) {
 					continue
 				}
 				for _, version := range []string{"v1.34.2", "v1.36.3", "v1.37.2", "v1.99.0"} {
-					name := fmt.Sprintf("%s %s at %s on %s", c.scenario.Name(), text, version, provider)
-					p, err := c.scenario.Predict(scenario.Input{Params: params, Capabilities: on,
+					name := fmt.Sprintf("%s %s at %s on %s", c.scenario.Name, text, version, provider)
+					p, err := c.scenario.Predict(params, scenario.Input{Capabilities: on,
 						Versions: map[string]string{scenario.Kubernetes: version}})
 					if err != nil {
 						t.Fatal(err)

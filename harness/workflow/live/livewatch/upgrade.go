@@ -53,7 +53,7 @@ func (r Run) WatchUpgrade(ctx context.Context) (dir engine.RunDir, out report.Ru
 	if err != nil {
 		return dir, out, err
 	}
-	err = r.record(dir, t, upgradenoop.Scenario{}.Name(), params, func(w *recording.Writer) error {
+	err = r.record(dir, t, upgradenoop.Scenario.Name, params, func(w *recording.Writer) error {
 		steps := params.StepRecords(int64(turn.begun), int64(turn.ready), int64(turn.end))
 		return infer.RecordingSource(t.open).Copy(w, steps, func(*recording.Record) (bool, error) { return true, nil })
 	})

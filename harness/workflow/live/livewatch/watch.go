@@ -48,7 +48,7 @@ const rawFile = "witnessed.jsonl.zst"
 // CreateDir creates the run's directory.
 func (r Run) CreateDir() (engine.RunDir, error) {
 	cell := plan.Cell{
-		Name: r.Cell, Drill: r.Drill, Scenario: rollout.Scenario{}.Name(), Provider: cluster.Existing.Name,
+		Name: r.Cell, Drill: r.Drill, Scenario: rollout.Scenario.Name, Provider: cluster.Existing.Name,
 		Guards: r.Guards, Gate: r.Gate, Repeat: 1,
 		Params: json.RawMessage("{}"), Versions: map[string]string{scenario.ArgoRollouts: r.Version},
 	}
@@ -77,7 +77,7 @@ func (r Run) Judge(dir engine.RunDir, t *NamespaceRecorder, name string) (report
 }
 
 func (r Run) write(dir engine.RunDir, t *NamespaceRecorder, name string, story *infer.InferredScript) error {
-	return r.record(dir, t, rollout.Scenario{}.Name(), story.Params, func(w *recording.Writer) error {
+	return r.record(dir, t, rollout.Scenario.Name, story.Params, func(w *recording.Writer) error {
 		return story.Write(t.open, r.Namespace, name, w)
 	})
 }

@@ -215,7 +215,7 @@ func (s section) summary() string {
 	if err != nil {
 		panic(err) // its cells were planned
 	}
-	return known.Summary()
+	return known.Summary
 }
 
 // section writes the table of one scenario.

@@ -49,7 +49,7 @@ func PredictedVerdict(c plan.Cell) (judge.Verdict, error) {
 	if err != nil {
 		return judge.Verdict{}, err
 	}
-	p, err := s.Predict(scenario.Input{Params: params, Versions: plan.ModelVersions(c.Versions),
+	p, err := s.Predict(params, scenario.Input{Versions: plan.ModelVersions(c.Versions),
 		Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: c.Guards})
 	if err != nil {
 		return judge.Verdict{}, err

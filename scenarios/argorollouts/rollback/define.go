@@ -11,24 +11,26 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Base implements the shared methods of scenarios whose parameters embed Params.
-type Base struct{ runner.Base }
+// rollbackParams is implemented by parameters that embed Params.
+type rollbackParams interface {
+	runner.DrillParams
+	shared() *Params
+}
 
 func (p *Params) shared() *Params { return p }
 
-func shared(params any) *Params { return params.(interface{ shared() *Params }).shared() }
-
-// Needs requires a service mesh and pods that take time to become ready.
-func (Base) Needs(any) cluster.Capabilities {
-	return cluster.Capabilities{cluster.StartupTime, cluster.Mesh}
+// define completes d with what the rollback scenarios share.
+func define[P rollbackParams](d scenario.Definition[P]) scenario.Definition[P] {
+	d = runner.Define(d)
+	d.Needs = scenario.Always[P](cluster.Capabilities{cluster.StartupTime, cluster.Mesh})
+	d.MaxPods = func(p P) int { return 2 * p.shared().Replicas } // both versions at full size
+	d.Components, d.Guards, d.Script = components, guardDescriptions(), runScript[P]
+	return d
 }
 
-// MaxPods returns the peak pod count: both versions at full size.
-func (Base) MaxPods(params any) int { return 2 * shared(params).Replicas }
-
-// Components adds istiod on clusters that can carry traffic, because istiod delivers the weights to
+// components adds istiod on clusters that can carry traffic, because istiod delivers the weights to
 // the client.
-func (Base) Components(on cluster.Capabilities) []string {
+func components(on cluster.Capabilities) []string {
 	if on.Has(cluster.Traffic) {
 		return []string{scenario.ArgoRollouts, scenario.Istiod}
 	}
@@ -37,7 +39,7 @@ func (Base) Components(on cluster.Capabilities) []string {
 
 var defaultGuards = runner.GuardSet{{Name: runner.Overload, Metric: runner.CanaryOverload}}
 
-func (Base) Guards() map[string]string {
+func guardDescriptions() map[string]string {
 	names := defaultGuards.Descriptions()
 	maps.Copy(names, requestGuardNames())
 	return names
@@ -46,9 +48,9 @@ func (Base) Guards() map[string]string {
 // stepBefore is the step that sends requests before the rollback, as a baseline for comparison.
 const stepBefore, baselineDuration = "before", 5 * time.Second
 
-// Script applies the moves, and sends requests meanwhile if the cluster supports it.
-func (Base) Script(ctx context.Context, params any, st *driver.Driver) error {
-	p, s := shared(params), runner.NewExecutor(params, st)
+// runScript applies the moves, and sends requests meanwhile if the cluster supports it.
+func runScript[P rollbackParams](params P, ctx context.Context, st *driver.Driver) error {
+	p, s := params.shared(), runner.NewExecutor(params, st)
 	if !p.SendsRequests(st.Capabilities) {
 		return s.Run(ctx)
 	}

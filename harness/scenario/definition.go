@@ -1,0 +1,115 @@
+package scenario
+
+import (
+	"context"
+	"time"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/scenario/driver"
+)
+
+// A Definition is one test of a controller: a script that makes changes in a cluster, and a
+// prediction of how the controller responds. P is a pointer to the parameter struct. Functions take
+// it first, so that a method expression such as (*Params).predict fits.
+type Definition[P any] struct {
+	Name string
+	// Summary is a one-line description.
+	Summary string
+	// Defaults returns a new parameter struct with default values. Its field tags are json (the
+	// name), doc, min, max and enum (the bounds), and unset (the number that means "not set").
+	Defaults func() P
+	// Needs returns the cluster capabilities that the scenario requires with these parameters.
+	Needs func(P) cluster.Capabilities
+	// Check rejects parameters that the components would reject or that make the scenario
+	// meaningless. It runs before anything starts. The versions map is keyed by component.
+	Check func(params P, versions map[string]string) error
+	// Predict computes the prediction. It has no side effects and takes milliseconds.
+	Predict func(P, Input) (judge.Prediction, error)
+	// Script runs the scenario against a cluster. An error makes the run invalid. Misbehaviour of a
+	// component is not a script error: the judge reports it.
+	Script func(P, context.Context, *driver.Driver) error
+	// ExpectedDuration returns how long the script takes if everything goes as predicted.
+	ExpectedDuration func(P) time.Duration
+
+	// The remaining fields are optional.
+
+	// Guards maps each guard id to a one-sentence description.
+	Guards map[string]string
+	// Clusterwide means that the script creates its own namespaces. All namespaces are then recorded.
+	Clusterwide bool
+	// Components returns the components to install on a cluster with these capabilities, in
+	// addition to Kubernetes itself.
+	Components func(on cluster.Capabilities) []string
+	// PredictQuickly does the work of Check and Predict, but computes only claims and guards. It is
+	// for scenarios that are evaluated thousands of times.
+	PredictQuickly func(P, Input) (judge.Prediction, error)
+	// MaxPods returns the maximum number of pods that exist at once during the script. It is for
+	// parameters that can require more pods than fit on real nodes.
+	MaxPods func(P) int
+	// Exclusive reports whether a run needs a dedicated cluster, because it would disturb or slow
+	// down other runs.
+	Exclusive func(P) bool
+	// Releases maps each component that the script replaces to its distinct versions, in the order in
+	// which the script installs them. A version may be a directory, as in a drill's matrix. An empty
+	// first version means the cell's own. Releases returns nil if these parameters replace nothing.
+	Releases func(P) map[string][]string
+	// UsesLeaderElection reports whether the releases may run at the same time.
+	UsesLeaderElection func(P) bool
+	// Load reads the files that parameters name into params when a run is planned, so that the
+	// prediction depends on params alone. The dir function returns the directory of the file that set
+	// a parameter, or "" if no file did.
+	Load func(params P, dir func(param string) string) error
+}
+
+// Always returns a function that ignores its argument and returns result.
+func Always[P, R any](result R) func(P) R { return func(P) R { return result } }
+
+// A Scenario is a Definition without its parameter type, for code that handles all scenarios alike.
+// Its functions accept only the type that its Defaults returns. The optional ones are never nil.
+type Scenario = *Definition[any]
+
+// Erase returns d as a Scenario. Functions that d omits return zero values, except PredictQuickly,
+// which calls Check and Predict.
+func (d Definition[P]) Erase() Scenario {
+	if d.Components == nil {
+		d.Components = Always[cluster.Capabilities, []string](nil)
+	}
+	if d.PredictQuickly == nil {
+		d.PredictQuickly = func(params P, in Input) (judge.Prediction, error) {
+			if err := d.Check(params, in.Versions); err != nil {
+				return judge.Prediction{}, err
+			}
+			return d.Predict(params, in)
+		}
+	}
+	return &Definition[any]{
+		Name: d.Name, Summary: d.Summary, Guards: d.Guards, Clusterwide: d.Clusterwide, Components: d.Components,
+		Defaults:           func() any { return d.Defaults() },
+		Needs:              erase(d.Needs),
+		Check:              eraseWithArg(d.Check),
+		Predict:            func(params any, in Input) (judge.Prediction, error) { return d.Predict(params.(P), in) },
+		PredictQuickly:     func(params any, in Input) (judge.Prediction, error) { return d.PredictQuickly(params.(P), in) },
+		Script:             func(params any, ctx context.Context, st *driver.Driver) error { return d.Script(params.(P), ctx, st) },
+		ExpectedDuration:   erase(d.ExpectedDuration),
+		MaxPods:            erase(d.MaxPods),
+		Exclusive:          erase(d.Exclusive),
+		Releases:           erase(d.Releases),
+		UsesLeaderElection: erase(d.UsesLeaderElection),
+		Load:               eraseWithArg(d.Load),
+	}
+}
+
+func erase[P, R any](f func(P) R) func(any) R {
+	if f == nil {
+		return Always[any](*new(R))
+	}
+	return func(params any) R { return f(params.(P)) }
+}
+
+func eraseWithArg[P, A any](f func(P, A) error) func(any, A) error {
+	if f == nil {
+		return func(any, A) error { return nil }
+	}
+	return func(params any, arg A) error { return f(params.(P), arg) }
+}

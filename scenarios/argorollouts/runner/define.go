@@ -1,0 +1,102 @@
+package runner
+
+import (
+	"context"
+	"time"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/scenario/driver"
+)
+
+// DrillParams is implemented by the parameters of every Rollout scenario.
+type DrillParams interface {
+	// Remarks returns notes on where the values came from and which of them are ignored.
+	Remarks() []string
+	// Check returns an error if the parameters cannot be run.
+	Check(on Environment) error
+	// Plan simulates the scenario on the controller model.
+	Plan(on Environment) *RolloutPlan
+}
+
+// Environment is a scenario's input together with the Argo Rollouts release under test and the
+// model rules for that release.
+type Environment struct {
+	scenario.Input
+	Version string
+	Rules   rollouts.Rules
+}
+
+// NewEnvironment returns the environment for in. It uses the newest rules if in names no release.
+func NewEnvironment(in scenario.Input) Environment {
+	version := in.Versions[scenario.ArgoRollouts]
+	rules, _ := rollouts.RulesFor(version)
+	return Environment{in, version, rules}
+}
+
+// Define completes d with what Rollout scenarios share. It sets Components and Check, and the
+// other functions and Guards unless d has its own. By default a scenario needs a service mesh and
+// pods whose readiness the script controls, and its script applies the planned moves.
+func Define[P DrillParams](d scenario.Definition[P]) scenario.Definition[P] {
+	d.Components, d.Check = scenario.Always[cluster.Capabilities]([]string{scenario.ArgoRollouts}), check[P]
+	if d.Guards == nil {
+		d.Guards = Guards()
+	}
+	if d.Needs == nil {
+		d.Needs = scenario.Always[P](cluster.Capabilities{cluster.ScriptedReadiness, cluster.Mesh})
+	}
+	if d.Predict == nil {
+		d.Predict, d.PredictQuickly = Predict[P], PredictQuickly[P]
+	}
+	if d.Script == nil {
+		d.Script = func(p P, ctx context.Context, st *driver.Driver) error { return NewExecutor(p, st).Run(ctx) }
+	}
+	if d.ExpectedDuration == nil {
+		d.ExpectedDuration = ExpectedDuration[P]
+	}
+	return d
+}
+
+// Guards describes the default guards of a Rollout scenario.
+func Guards() map[string]string { return defaultGuards.Descriptions() }
+
+// ExpectedDuration returns how long the planned moves take.
+func ExpectedDuration[P DrillParams](p P) time.Duration {
+	return p.Plan(NewEnvironment(scenario.Input{})).EstimateDuration()
+}
+
+// check rejects parameters that the controller would reject or whose run could not be judged.
+func check[P DrillParams](p P, versions map[string]string) error {
+	if err := scenario.CheckBounds(p); err != nil {
+		return err
+	}
+	_, err := validatedPlan(p, NewEnvironment(scenario.Input{Versions: versions}))
+	return err
+}
+
+func validatedPlan(p DrillParams, on Environment) (*RolloutPlan, error) {
+	if err := p.Check(on); err != nil {
+		return nil, err
+	}
+	plan := p.Plan(on)
+	return plan, plan.ValidationErr
+}
+
+// PredictQuickly validates the parameters and returns the claims and guards, using a single
+// simulation.
+func PredictQuickly[P DrillParams](p P, in scenario.Input) (judge.Prediction, error) {
+	plan, err := validatedPlan(p, NewEnvironment(in))
+	if err != nil {
+		return judge.Prediction{}, err
+	}
+	return plan.addClaimsAndGuards(judge.Prediction{}, in.Guards), nil
+}
+
+// Predict simulates the moves on the model of the release under test.
+func Predict[P DrillParams](p P, in scenario.Input) (judge.Prediction, error) {
+	out := p.Plan(NewEnvironment(in)).Predict(in.Guards)
+	out.Notes = append(out.Notes, p.Remarks()...)
+	return out, nil
+}
