@@ -45,7 +45,7 @@ func buildTargets(cell plan.Cell) []buildTarget {
 	if inPods {
 		out = nil
 	}
-	if _, mesh := cell.Versions[scenario.Istiod]; mesh || inPods {
+	if hasMesh(cell) || inPods {
 		out = append(out, buildTarget{trafficProgram, toolchain.Request{Component: trafficProgram}})
 	}
 	for _, c := range toolchain.Catalogue() {

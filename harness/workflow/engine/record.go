@@ -5,11 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
-	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -21,7 +19,6 @@ import (
 
 	"reckon.dev/reckon/harness/infra/clientset"
 	"reckon.dev/reckon/harness/infra/cluster"
-	"reckon.dev/reckon/harness/infra/component/istio"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/recorder"
 	"reckon.dev/reckon/harness/scenario"
@@ -41,19 +38,6 @@ var workloadResources = []schema.GroupVersionResource{
 	{Group: "autoscaling", Version: "v2", Resource: "horizontalpodautoscalers"},
 }
 
-// rolloutsResources are also recorded in runs with Argo Rollouts.
-var rolloutsResources = []schema.GroupVersionResource{
-	v1alpha1.RolloutGVR,
-	v1alpha1.AnalysisRunGVR,
-	{Group: "networking.istio.io", Version: "v1alpha3", Resource: "virtualservices"},
-	{Group: "networking.istio.io", Version: "v1alpha3", Resource: "destinationrules"},
-}
-
-// rolloutsUpgradeResources are also recorded in runs that upgrade Argo Rollouts.
-var rolloutsUpgradeResources = []schema.GroupVersionResource{
-	{Group: "networking.k8s.io", Version: "v1", Resource: "ingresses"},
-}
-
 // kubernetesUpgradeResources are also recorded in runs that upgrade Kubernetes.
 var kubernetesUpgradeResources = []schema.GroupVersionResource{
 	{Group: "apps", Version: "v1", Resource: "daemonsets"},
@@ -61,40 +45,15 @@ var kubernetesUpgradeResources = []schema.GroupVersionResource{
 	{Group: "batch", Version: "v1", Resource: "cronjobs"},
 }
 
-// istiodResources are recorded in Istio's namespace if istiod runs as pods and the script controls
-// it.
-var istiodResources = []schema.GroupVersionResource{
-	{Group: "apps", Version: "v1", Resource: "deployments"},
-	{Version: "v1", Resource: "pods"},
-	{Group: "policy", Version: "v1", Resource: "poddisruptionbudgets"},
-	{Group: "discovery.k8s.io", Version: "v1", Resource: "endpointslices"},
-}
-
-// resources returns the resources to record. It uses the run's namespace, or all namespaces for a
-// cluster-wide scenario. On a dedicated cluster, Events and Leases are recorded in all namespaces.
+// resources returns the resources to record. On a dedicated cluster, Events and Leases are recorded
+// in all namespaces.
 func (r *run) resources() []recorder.Resource {
-	kinds := slices.Clone(workloadResources)
-	if r.has(scenario.ArgoRollouts) {
-		kinds = append(kinds, rolloutsResources...)
-	}
-	if r.upgradesRollouts() {
-		kinds = append(kinds, rolloutsUpgradeResources...)
+	out := inNamespace(r.recordedNamespace(), workloadResources)
+	for _, c := range r.controllers() {
+		out = append(out, c.resources(r)...)
 	}
 	if r.upgrades(scenario.Kubernetes) {
-		kinds = append(kinds, kubernetesUpgradeResources...)
-	}
-	namespace := r.namespace
-	if r.scenario.Clusterwide {
-		namespace = ""
-	}
-	var out []recorder.Resource
-	for _, gvr := range kinds {
-		out = append(out, recorder.Resource{GVR: gvr, Namespace: namespace})
-	}
-	if r.scriptsIstiod() && r.on.Has(cluster.Kubelet) {
-		for _, gvr := range istiodResources {
-			out = append(out, recorder.Resource{GVR: gvr, Namespace: istio.Namespace})
-		}
+		out = append(out, inNamespace(r.recordedNamespace(), kubernetesUpgradeResources)...)
 	}
 	everywhere := ""
 	if r.shares() {
@@ -107,17 +66,26 @@ func (r *run) resources() []recorder.Resource {
 	)
 }
 
-// upgradesRollouts reports whether the script changes the version of Argo Rollouts.
-func (r *run) upgradesRollouts() bool { return r.upgrades(scenario.ArgoRollouts) }
+// recordedNamespace returns the run's namespace, or "" (all namespaces) for a cluster-wide
+// scenario.
+func (r *run) recordedNamespace() string {
+	if r.scenario.Clusterwide {
+		return ""
+	}
+	return r.namespace
+}
+
+func inNamespace(namespace string, kinds []schema.GroupVersionResource) []recorder.Resource {
+	var out []recorder.Resource
+	for _, gvr := range kinds {
+		out = append(out, recorder.Resource{GVR: gvr, Namespace: namespace})
+	}
+	return out
+}
 
 // upgrades reports whether the script changes the version of a component.
 func (r *run) upgrades(component string) bool {
 	return r.scenario.Releases(r.params)[component] != nil
-}
-
-// has reports whether a component is under test.
-func (r *run) has(component string) bool {
-	return slices.Contains(r.scenario.Components(r.on), component)
 }
 
 // Timeouts and intervals of the engine.
@@ -338,7 +306,13 @@ func (r *run) readiness(ctx context.Context, fail context.CancelCauseFunc,
 func NewClient(config *rest.Config) (client.Client, error) {
 	config.QPS = -1
 	scheme := runtime.NewScheme()
-	if err := errors.Join(clientscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)); err != nil {
+	types := runtime.NewSchemeBuilder(clientscheme.AddToScheme)
+	for _, c := range registry {
+		if c.addToScheme != nil {
+			types.Register(c.addToScheme)
+		}
+	}
+	if err := types.AddToScheme(scheme); err != nil {
 		return nil, err
 	}
 	c, err := klient.NewControllerRuntimeClient(config, scheme)

@@ -44,8 +44,8 @@ func (c *rolloutsUpgrader) begin(ctx context.Context, fail context.CancelCauseFu
 
 func (c *rolloutsUpgrader) start(ctx context.Context, version string) error {
 	c.started++
-	controller, err := c.runtime.controller(ctx, c.rec, version,
-		controllerInstance{number: c.started, elects: c.runtime.run.scenario.UsesLeaderElection(c.runtime.run.params)})
+	controller, err := c.runtime.startRolloutsRelease(ctx, c.rec, version,
+		rolloutsInstance{number: c.started, elects: c.runtime.run.scenario.UsesLeaderElection(c.runtime.run.params)})
 	if err != nil {
 		return err
 	}

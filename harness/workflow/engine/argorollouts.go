@@ -1,0 +1,159 @@
+package engine
+
+import (
+	"context"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/infra/component/argorollouts"
+	"reckon.dev/reckon/harness/recording/recorder"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/scenario/driver"
+)
+
+func init() {
+	register(controller{
+		name: scenario.ArgoRollouts, user: argorollouts.User, addToScheme: v1alpha1.AddToScheme,
+		resources: (*run).watchedForRollouts,
+		installForProcess: func(s *processRuntime, ctx context.Context) error {
+			return s.installRollouts(ctx, s.run.cell.Versions[scenario.ArgoRollouts])
+		},
+		startProcess:   (*processRuntime).startRollouts,
+		installForPods: (*podRuntime).installRollouts,
+		startPods:      (*podRuntime).startRollouts,
+	})
+}
+
+// rolloutsResources are recorded in runs with Argo Rollouts.
+var rolloutsResources = []schema.GroupVersionResource{
+	v1alpha1.RolloutGVR,
+	v1alpha1.AnalysisRunGVR,
+	{Group: "networking.istio.io", Version: "v1alpha3", Resource: "virtualservices"},
+	{Group: "networking.istio.io", Version: "v1alpha3", Resource: "destinationrules"},
+}
+
+// rolloutsUpgradeResources are also recorded in runs that upgrade Argo Rollouts.
+var rolloutsUpgradeResources = []schema.GroupVersionResource{
+	{Group: "networking.k8s.io", Version: "v1", Resource: "ingresses"},
+}
+
+func (r *run) watchedForRollouts() []recorder.Resource {
+	out := inNamespace(r.recordedNamespace(), rolloutsResources)
+	if r.upgradesRollouts() {
+		out = append(out, inNamespace(r.recordedNamespace(), rolloutsUpgradeResources)...)
+	}
+	return out
+}
+
+// upgradesRollouts reports whether the script changes the version of Argo Rollouts.
+func (r *run) upgradesRollouts() bool { return r.upgrades(scenario.ArgoRollouts) }
+
+// installRollouts applies the CRDs of a version.
+func (s *processRuntime) installRollouts(ctx context.Context, version string) error {
+	r := s.run
+	r.progressf("installing the CRDs of Argo Rollouts %s", version)
+	return argorollouts.Install(ctx, r.cluster.RESTConfig(), r.parts[artifactKey(r.cell, scenario.ArgoRollouts, version)].Assets)
+}
+
+// startRollouts starts the cell's release. If the script upgrades Argo Rollouts, it also gives the
+// script control of the processes.
+func (s *processRuntime) startRollouts(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) (controllerHooks, error) {
+	first := s.run.cell.Versions[scenario.ArgoRollouts]
+	if s.run.upgradesRollouts() {
+		releases := &rolloutsUpgrader{runtime: s, rec: rec}
+		if err := releases.begin(ctx, fail, first); err != nil {
+			return controllerHooks{}, err
+		}
+		return controllerHooks{configureDriver: func(st *driver.Driver) { st.Controller = releases }, end: releases.unwatch}, nil
+	}
+	started, err := s.startRolloutsRelease(ctx, rec, first, rolloutsInstance{})
+	if err != nil {
+		return controllerHooks{}, err
+	}
+	go watchPart(ctx, fail, argorollouts.Name, started.Process)
+	rec.AddSampler(metricsOf(started))
+	return controllerHooks{}, nil
+}
+
+func (s *processRuntime) startRolloutsRelease(ctx context.Context, rec *recorder.Recorder, version string,
+	w rolloutsInstance) (*argorollouts.Controller, error) {
+	r := s.run
+	host, err := s.host()
+	if err != nil {
+		return nil, err
+	}
+	binary, err := r.parts.Path(artifactKey(r.cell, scenario.ArgoRollouts, version), "rollouts-controller")
+	if err != nil {
+		return nil, err
+	}
+	ports, err := host.ReservePorts(2)
+	if err != nil {
+		return nil, err
+	}
+	r.progressf("starting Argo Rollouts %s", version)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	return argorollouts.Start(ctx, host.Supervisor(), argorollouts.Config{
+		Binary: binary, Version: scenario.ModelVersion(version), Kubeconfig: r.cluster.Kubeconfig(),
+		LogDir: host.LogDir(), HealthPort: ports[0], MetricsPort: ports[1], LeaderElect: w.elects, Instance: w.process(),
+		OnLine: rec.LogLineOf(argorollouts.Name, w.process()), Clock: r.engine.Clock,
+	})
+}
+
+// rolloutsInstance identifies one of several controllers. Use the zero value if there is only
+// one.
+type rolloutsInstance struct {
+	number int
+	elects bool
+}
+
+// process returns the controller's number in recordings, or 0 without leader election.
+func (w rolloutsInstance) process() int {
+	if !w.elects {
+		return 0
+	}
+	return w.number
+}
+
+// installRollouts applies the CRDs, except those of Istio.
+func (s *podRuntime) installRollouts(ctx context.Context, c cluster.Cluster) error {
+	return argorollouts.Install(ctx, c.RESTConfig(), s.run.parts[scenario.ArgoRollouts].Assets, argorollouts.WithoutIstio())
+}
+
+// startRollouts deploys a controller that watches only the run's namespace.
+func (s *podRuntime) startRollouts(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) (controllerHooks, error) {
+	r := s.run
+	r.progressf("starting Argo Rollouts %s", r.cell.Versions[scenario.ArgoRollouts])
+	startCtx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	deployed, err := argorollouts.Deploy(startCtx, argorollouts.DeployConfig{
+		REST: r.cluster.RESTConfig(), Namespace: s.controllerNamespace(), WatchNamespace: r.namespace,
+		Image:  s.images[scenario.ArgoRollouts].Ref,
+		Assets: r.parts[scenario.ArgoRollouts].Assets, Version: r.parts.versions(r.cell)[scenario.ArgoRollouts],
+	})
+	if err != nil {
+		return controllerHooks{}, err
+	}
+	context.AfterFunc(s.watching, deployed.StopWatching)
+	go watchPart(s.watching, fail, argorollouts.Name, deployed)
+	s.follow(fail, rec, argorollouts.Name, deployed.Log, func(string) bool { return true })
+	rec.AddSampler(rolloutsMetrics(recorder.MetricsEndpoint{URL: deployed.Metrics.URL, HTTP: deployed.Metrics.HTTP}))
+	return controllerHooks{}, nil
+}
+
+// metricsOf returns a sampler for a controller's metrics.
+func metricsOf(c *argorollouts.Controller) recorder.Sampler {
+	return rolloutsMetrics(recorder.MetricsEndpoint{URL: c.MetricsURL})
+}
+
+// rolloutsMetrics returns a sampler for a controller's metrics page. A response also proves that
+// the controller is alive.
+func rolloutsMetrics(page recorder.MetricsEndpoint) recorder.Sampler {
+	page.Prefixes = rolloutsMetricPrefixes
+	return recorder.WithHeartbeat(argorollouts.Name, recorder.MetricsSampler(argorollouts.Name, sampleInterval, page))
+}
+
+// rolloutsMetricPrefixes lists the prefixes of the controller metrics to sample.
+var rolloutsMetricPrefixes = []string{"rollout", "controller_clientset", "workqueue_depth", "process_"}

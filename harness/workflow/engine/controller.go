@@ -1,0 +1,95 @@
+package engine
+
+import (
+	"context"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/recording/recorder"
+	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/workflow/plan"
+)
+
+// controller describes how the engine runs one controller under test. Each controller has a file
+// that registers it, such as argorollouts.go. A run uses the controllers that its scenario lists as
+// components.
+type controller struct {
+	// name is the component's name in scenarios, faults and toolchain.Catalogue. The catalogue
+	// entry defines the controller's versions and how to build them.
+	name string
+	// user is the user ID that the controller's image runs as.
+	user string
+	// isMesh is true for the control plane of a service mesh. It is installed and started before
+	// the controllers that use it, and its proxies need the traffic program.
+	isMesh bool
+	// addToScheme adds the controller's API types to the script's client. It may be nil.
+	addToScheme func(*runtime.Scheme) error
+	// resources returns what the recorder watches in addition to workloadResources.
+	resources func(*run) []recorder.Resource
+
+	// installForProcess applies the CRDs before each run on a cluster with simulated pods.
+	installForProcess func(*processRuntime, context.Context) error
+	// startProcess starts the controller as a local process, and records its logs and metrics.
+	startProcess func(*processRuntime, context.Context, context.CancelCauseFunc, *recorder.Recorder) (controllerHooks, error)
+
+	// installForPods installs what all runs share into a new cluster with real pods.
+	installForPods func(*podRuntime, context.Context, cluster.Cluster) error
+	// startPods starts the controller in pods for one run, and records its logs and metrics.
+	startPods func(*podRuntime, context.Context, context.CancelCauseFunc, *recorder.Recorder) (controllerHooks, error)
+}
+
+// registry lists all controllers in the order in which they are installed and started.
+var registry []controller
+
+// register adds a controller to the registry. Call it only from an init function.
+func register(c controller) {
+	if c.isMesh {
+		registry = slices.Insert(registry, 0, c)
+	} else {
+		registry = append(registry, c)
+	}
+}
+
+// controllers returns the controllers under test, in the registry's order.
+func (r *run) controllers() []controller {
+	components := r.scenario.Components(r.on)
+	return slices.DeleteFunc(slices.Clone(registry), func(c controller) bool { return !slices.Contains(components, c.name) })
+}
+
+// hasMesh reports whether a cell runs a service mesh.
+func hasMesh(cell plan.Cell) bool {
+	return slices.ContainsFunc(registry, func(c controller) bool {
+		_, ok := cell.Versions[c.name]
+		return ok && c.isMesh
+	})
+}
+
+// controllerHooks connects a started controller to the rest of its run. Either function may be nil.
+type controllerHooks struct {
+	// configureDriver gives the script control of the controller.
+	configureDriver func(*driver.Driver)
+	// end is called after the script, before the recording is closed.
+	end func()
+}
+
+// startedControllers holds the hooks of a run's controllers in start order.
+type startedControllers []controllerHooks
+
+func (s startedControllers) configureDriver(st *driver.Driver) {
+	for _, hooks := range s {
+		if hooks.configureDriver != nil {
+			hooks.configureDriver(st)
+		}
+	}
+}
+
+// end calls the end hooks in reverse start order.
+func (s startedControllers) end() {
+	for _, hooks := range slices.Backward(s) {
+		if hooks.end != nil {
+			hooks.end()
+		}
+	}
+}

@@ -1,0 +1,28 @@
+package engine
+
+import (
+	"testing"
+
+	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/scenario"
+)
+
+func TestRegisteredControllersAreComplete(t *testing.T) {
+	t.Parallel()
+	for _, c := range registry {
+		if toolchain.ByName(c.name).Default == "" {
+			t.Errorf("%s has no entry with a default version in toolchain.Catalogue", c.name)
+		}
+		if c.user == "" || c.resources == nil || c.installForProcess == nil || c.startProcess == nil ||
+			c.installForPods == nil || c.startPods == nil {
+			t.Errorf("%s leaves a required field unset", c.name)
+		}
+	}
+}
+
+func TestIstiodIsInstalledAndStartedFirst(t *testing.T) {
+	t.Parallel()
+	if got := registry[0].name; got != scenario.Istiod {
+		t.Errorf("the first controller is %s, want %s", got, scenario.Istiod)
+	}
+}

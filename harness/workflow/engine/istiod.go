@@ -1,0 +1,217 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"reckon.dev/reckon/harness/infra/clientset"
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/infra/component/incluster"
+	"reckon.dev/reckon/harness/infra/component/istio"
+	"reckon.dev/reckon/harness/model/kubeproxy"
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/recorder"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/scenario/driver"
+)
+
+func init() {
+	register(controller{
+		name: scenario.Istiod, user: istio.User, isMesh: true,
+		resources:         (*run).watchedForIstiod,
+		installForProcess: (*processRuntime).installIstio,
+		startProcess:      (*processRuntime).startIstiod,
+		installForPods:    (*podRuntime).installIstio,
+		startPods:         (*podRuntime).startIstiod,
+	})
+}
+
+// istiodResources are recorded in Istio's namespace if istiod runs as pods and the script controls
+// it.
+var istiodResources = []schema.GroupVersionResource{
+	{Group: "apps", Version: "v1", Resource: "deployments"},
+	{Version: "v1", Resource: "pods"},
+	{Group: "policy", Version: "v1", Resource: "poddisruptionbudgets"},
+	{Group: "discovery.k8s.io", Version: "v1", Resource: "endpointslices"},
+}
+
+func (r *run) watchedForIstiod() []recorder.Resource {
+	if !r.scriptsIstiod() || !r.on.Has(cluster.Kubelet) {
+		return nil
+	}
+	return inNamespace(istio.Namespace, istiodResources)
+}
+
+// installIstio applies the CRDs if the script controls istiod.
+func (s *processRuntime) installIstio(ctx context.Context) error {
+	r := s.run
+	if !r.scriptsIstiod() {
+		return nil
+	}
+	r.progressf("installing the CRDs of Istio %s", r.cell.Versions[scenario.Istiod])
+	return istio.InstallCRDs(ctx, r.cluster.RESTConfig(), r.parts[scenario.Istiod].Assets)
+}
+
+// startIstiod hands control of istiod to the script, which starts the replicas.
+func (s *processRuntime) startIstiod(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) (controllerHooks, error) {
+	if !s.run.scriptsIstiod() {
+		return controllerHooks{}, nil
+	}
+	mesh, err := s.controlPlane(ctx, fail, rec)
+	if err != nil {
+		return controllerHooks{}, err
+	}
+	return controllerHooks{configureDriver: func(st *driver.Driver) { st.ControlPlane = mesh }, end: func() {
+		ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
+		defer cancel()
+		_ = mesh.close(ctx) // the cluster's teardown stops or reports what remains
+	}}, nil
+}
+
+// controlPlane returns a controlPlane that runs istiod and the proxies as processes. It starts
+// nothing.
+func (s *processRuntime) controlPlane(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) (*controlPlane, error) {
+	r := s.run
+	host, err := s.host()
+	if err != nil {
+		return nil, err
+	}
+	binary, err := r.parts.Path(trafficProgram, "reckon-traffic")
+	if err != nil {
+		return nil, err
+	}
+	all, fleet := r.newProxies(ctx, fail, rec), &fleetProcess{host: host, binary: binary, fail: fail}
+	all.fleet = fleet
+	pulse := newPushMonitor(r.engine.Clock)
+	return &controlPlane{proxies: all, pushMonitor: pulse, istiods: istio.NewProcessSet(istio.ProcessConfig{
+		Supervisor: host.Supervisor(), Ports: host.ReservePorts, Dir: host.LogDir(), Kubeconfig: r.cluster.Kubeconfig(),
+		Clock: r.engine.Clock,
+		Binary: func(_ context.Context, version string) (string, error) {
+			part, err := r.istiodPart(version)
+			if err != nil {
+				return "", err
+			}
+			return r.parts.Path(part, "pilot-discovery")
+		},
+		Observer: r.observer(fail, rec, pulse, fleet.setReady),
+	})}, nil
+}
+
+func (s *podRuntime) installIstio(ctx context.Context, c cluster.Cluster) error {
+	s.run.progressf("installing Istio %s", s.run.cell.Versions[scenario.Istiod])
+	_, err := istio.Install(ctx, istio.Config{
+		REST: c.RESTConfig(), Assets: s.run.parts[scenario.Istiod].Assets, Image: s.images[scenario.Istiod].Ref,
+	})
+	return err
+}
+
+// startIstiod hands control of istiod to the script if the scenario needs it. Otherwise it only
+// monitors istiod.
+func (s *podRuntime) startIstiod(_ context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) (controllerHooks, error) {
+	if !s.run.scriptsIstiod() {
+		return controllerHooks{}, s.watchIstiod(rec)
+	}
+	mesh, err := s.controlPlane(fail, rec)
+	if err != nil {
+		return controllerHooks{}, err
+	}
+	return controllerHooks{configureDriver: func(st *driver.Driver) { st.ControlPlane = mesh }, end: func() {
+		_ = mesh.close(context.Background()) // errors can no longer be reported
+	}}, nil
+}
+
+// controlPlane returns a controlPlane for the installed istiod, with proxies in pods.
+func (s *podRuntime) controlPlane(fail context.CancelCauseFunc, rec *recorder.Recorder) (*controlPlane, error) {
+	r := s.run
+	config := r.cluster.RESTConfig()
+	config.QPS = -1
+	config.Wrap(rec.RecordCalls)
+	kube, err := clientset.NewForConfig(config)
+	if err != nil {
+		return nil, err
+	}
+	installed, err := istio.Installed(istio.Config{REST: r.cluster.RESTConfig()})
+	if err != nil {
+		return nil, err
+	}
+	if err := s.sampleThrottling(rec); err != nil {
+		return nil, err
+	}
+	all := r.newProxies(s.watching, fail, rec)
+	all.fleet = &fleetPods{proxies: all, client: s.client, image: s.images[trafficProgram].Ref, follow: func(of incluster.Container) {
+		s.follow(fail, rec, kubeproxy.Component, of, func(line string) bool {
+			_, ok := kubeproxy.Parse(line, r.base)
+			return ok
+		})
+	}}
+	pulse := newPushMonitor(r.engine.Clock)
+	held, err := istio.ControlDeployment(s.watching, installed, istio.DeploymentConfig{
+		Kube: kube, Chart: s.chart, Metrics: installed.Metrics, Clock: r.engine.Clock,
+		Observer: r.observer(fail, rec, pulse, func([]istio.Endpoint) {}),
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &controlPlane{proxies: all, pushMonitor: pulse, istiods: held}, nil
+}
+
+// throttleInterval is half the interval at which kubelets read cgroups (10 s,
+// pkg/kubelet/cadvisor/cadvisor_linux.go, v1.37.2).
+const throttleInterval = 5 * time.Second
+
+// sampleThrottling samples the total and throttled CFS periods (cpu.stat) of istiod's containers
+// from each kubelet.
+func (s *podRuntime) sampleThrottling(rec *recorder.Recorder) error {
+	nodes, err := s.client.Kube.CoreV1().Nodes().List(s.watching, metav1.ListOptions{})
+	if err != nil {
+		return err
+	}
+	for _, node := range nodes.Items {
+		recordCPUCount(rec, int(node.Status.Capacity.Cpu().Value())) // all nodes share one host
+		at := s.client.NodeEndpoint(node.Name, "metrics/cadvisor")
+		go rec.RunSampler(s.watching, recorder.MetricsSampler("cgroups/"+node.Name, throttleInterval, recorder.MetricsEndpoint{
+			URL: at.URL, HTTP: at.HTTP, Prefixes: []string{"container_cpu_cfs_", recording.CPUUsageSeconds},
+			RequiredLabels: map[string]string{"namespace": istio.Namespace},
+			Labels:         map[string]string{"node": node.Name},
+		}))
+	}
+	return nil
+}
+
+// chart sets the charts and image of an istiod version in c. The image is on every node.
+func (s *podRuntime) chart(_ context.Context, version string, c *istio.Config) error {
+	part, err := s.run.istiodPart(version)
+	if err != nil {
+		return err
+	}
+	c.Assets, c.Image = s.run.parts[part].Assets, s.images[part].Ref
+	return nil
+}
+
+// watchIstiod records why an istiod pod ends. That does not fail the run: clients keep their
+// routes, and missed updates appear as a gap in the traffic records.
+func (s *podRuntime) watchIstiod(rec *recorder.Recorder) error {
+	pods, err := s.client.Kube.CoreV1().Pods(istio.Namespace).List(s.watching, metav1.ListOptions{LabelSelector: istio.Selector})
+	if err != nil {
+		return err
+	}
+	if len(pods.Items) == 0 {
+		return errors.New("no istiod is there")
+	}
+	logf := rec.LogLine(istio.Name)
+	for i := range pods.Items {
+		watch := s.client.WatchPod(s.watching, &pods.Items[i])
+		context.AfterFunc(s.watching, watch.Stop)
+		s.logs.Go(func() {
+			<-watch.Done()
+			if err := watch.Err(); err != nil {
+				logf(err.Error())
+			}
+		})
+	}
+	return nil
+}
