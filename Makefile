@@ -125,7 +125,7 @@ nightly:
 
 # Pages that are made of the code: commands, scenarios and drills.
 pages:
-	$(SHARED) $(TEST) ./harness/cli -run TestPages -update
+	$(SHARED) $(TEST) ./harness/cli ./scenarios/argorollouts/rollout -run TestPages -update
 
 # Pages that are made of committed recordings: catalogue, track record, gates, and the
 # list of the recordings.

@@ -112,7 +112,7 @@ func moveSchema(options *jsonschema.ForOptions) (*jsonschema.Schema, error) {
 	}
 	return &jsonschema.Schema{AnyOf: []*jsonschema.Schema{
 		{Type: "string", Enum: anys(rollout.Keywords())},
-		{Type: "string", Pattern: rollout.MovePattern},
+		{Type: "string", Pattern: rollout.MovePattern()},
 		whole,
 	}}, nil
 }

@@ -35,8 +35,12 @@ func DescribeParams(defaults any) []Param {
 		if err != nil {
 			def = []byte("?")
 		}
+		doc := f.Tag.Get("doc")
+		if values, ok := value.FieldByIndex(f.Index).Interface().(interface{ ValueHelp() string }); ok {
+			doc += ": " + values.ValueHelp()
+		}
 		out = append(out, Param{
-			Name: fieldName(f), Type: typeName(f.Type), Default: string(def), Bounds: bounds(f), Doc: f.Tag.Get("doc"),
+			Name: fieldName(f), Type: typeName(f.Type), Default: string(def), Bounds: bounds(f), Doc: doc,
 		})
 	}
 	return out

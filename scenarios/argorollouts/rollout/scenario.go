@@ -26,7 +26,7 @@ const maxScriptMoves = 200
 // Params holds the parameters of the rollout scenario.
 type Params struct {
 	rolloutspec.Manifest
-	Script               Script            `json:"script" asked:"yes" doc:"what happens to the Rollout, one move after the other: update, roll back, promote, promote full, skip step, skip all steps, abort, retry, lose 3 canary, regain canary, scale 20, drop last weight, wait 30s, until 25, apply again, restart pods, analysis passes, analysis fails, load 150, unpin stable, stop controller, kill controller, restart controller, controller v1.9.2, {steps: [...]}, {set: {...}}"`
+	Script               Script            `json:"script" asked:"yes" doc:"what happens to the Rollout, one move after the other"`
 	Replicas             int               `json:"replicas" min:"0" max:"500" doc:"replicas of the Rollout"`
 	MinPodsPerReplicaSet int               `json:"minPodsPerReplicaSet" min:"0" max:"500" unset:"0" doc:"least pods of a ReplicaSet that has any; 0 leaves it unset"`
 	Steps                rolloutspec.Steps `json:"steps" doc:"canary steps as in a Rollout, or short: [50, pause forever, 100]"`
@@ -156,7 +156,7 @@ func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 func (p *Params) planOf(c *Simulation) *runner.RolloutPlan {
 	plan := runner.NewPlan(c.simulator.Result(), p.Quiet)
 	plan.Versions, plan.Notes = c.versions, append(plan.Notes, c.notes...)
-	plan.UserRollout, plan.NoOpMoves = p.UserRollout, c.noOpMoves
+	plan.UserRollout, plan.NoOpMoves, plan.SendFuncs = p.UserRollout, c.noOpMoves, sendFuncs()
 	if p.Live != nil {
 		plan.Hashes, plan.OnlyRoute = p.Live.Hashes, p.Live.Route
 	}

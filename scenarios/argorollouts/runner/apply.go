@@ -54,19 +54,25 @@ func (s *Executor) updateReadiness(ctx context.Context, mv rollouts.RolloutMove)
 	return nil
 }
 
+// SendFunc performs a move on a cluster. Only the namespace and name of ro are set.
+type SendFunc func(s *Executor, ctx context.Context, ro *v1alpha1.Rollout) error
+
 // Send applies mv to the cluster or to the controller process. Moves that only change pod readiness
 // or let time pass need no action here.
 func (s *Executor) Send(ctx context.Context, mv rollouts.RolloutMove) error {
 	ro := &v1alpha1.Rollout{ObjectMeta: metav1.ObjectMeta{Namespace: s.Stage.Namespace, Name: s.names().rollout}}
+	if send := s.SendFuncs[mv.Act]; send != nil {
+		return send(s, ctx, ro)
+	}
 	switch mv.Act {
 	case rollouts.ActNone, rollouts.ActReady, rollouts.ActElapse:
 		return nil
 	case rollouts.ActDeploy:
 		return s.deploy(ctx, ro, mv.Version)
 	case rollouts.ActSteps:
-		return s.patch(ctx, ro, fields{"strategy": fields{"canary": fields{"steps": ToCanarySteps(mv.Steps)}}})
+		return s.PatchSpec(ctx, ro, fields{"strategy": fields{"canary": fields{"steps": ToCanarySteps(mv.Steps)}}})
 	case rollouts.ActReplicas:
-		return s.patch(ctx, ro, fields{"replicas": mv.Count})
+		return s.PatchSpec(ctx, ro, fields{"replicas": mv.Count})
 	case rollouts.ActWeight:
 		return s.editWeight(ctx, mv.Count)
 	case rollouts.ActPass:
@@ -74,9 +80,7 @@ func (s *Executor) Send(ctx context.Context, mv rollouts.RolloutMove) error {
 	case rollouts.ActFail:
 		return s.endAnalyses(ctx, `{"status":{"phase":"Failed","message":"the script says so"}}`)
 	case rollouts.ActRestart:
-		return s.patch(ctx, ro, fields{"restartAt": metav1.NewTime(s.Stage.Clock.Now())})
-	case rollouts.ActUnpin:
-		return s.unpin(ctx, ro)
+		return s.PatchSpec(ctx, ro, fields{"restartAt": metav1.NewTime(s.Stage.Clock.Now())})
 	case rollouts.ActStop:
 		return s.Stage.Controller.Stop(ctx)
 	case rollouts.ActKill:
@@ -101,11 +105,15 @@ func (s *Executor) runCommand(ctx context.Context, ro *v1alpha1.Rollout, mv roll
 		applySpec(&ro.Spec, *mv.Spec)
 		return s.Stage.Client.Patch(ctx, ro, client.MergeFrom(before))
 	}
-	c := argorollouts.NewCommands(s.Stage.Client, scenario.ModelVersion(s.controllerVersion))
+	return SendCommand(ctx, argorollouts.NewCommands(s.Stage.Client, scenario.ModelVersion(s.controllerVersion)), mv.Act, ro)
+}
+
+// SendCommand sends the kubectl plugin command that corresponds to act.
+func SendCommand(ctx context.Context, c argorollouts.Commands, act rollouts.MoveKind, ro *v1alpha1.Rollout) error {
 	return map[rollouts.MoveKind]func(context.Context, *v1alpha1.Rollout) error{
 		rollouts.ActPromote: c.Promote, rollouts.ActPromoteFull: c.PromoteFull, rollouts.ActSkipStep: c.SkipStep,
 		rollouts.ActSkipAll: c.SkipAllSteps, rollouts.ActAbort: c.Abort, rollouts.ActRetry: c.Retry,
-	}[mv.Act](ctx, ro)
+	}[act](ctx, ro)
 }
 
 func (s *Executor) deploy(ctx context.Context, o client.Object, version string) error {
@@ -113,7 +121,7 @@ func (s *Executor) deploy(ctx context.Context, o client.Object, version string) 
 		o = s.UserRollout.Deployment()
 	}
 	if s.created {
-		return s.patch(ctx, o, fields{"template": fields{"metadata": fields{"labels": fields{driver.VersionLabel: version}}}})
+		return s.PatchSpec(ctx, o, fields{"template": fields{"metadata": fields{"labels": fields{driver.VersionLabel: version}}}})
 	}
 	newest := s.controllerVersion
 	for _, stop := range s.Stops { // install the CRDs of later releases before creating any object
@@ -133,7 +141,8 @@ func IsNewerRelease(a, b string) bool {
 	return semver.Compare(scenario.ModelVersion(a), scenario.ModelVersion(b)) > 0
 }
 
-func (s *Executor) patch(ctx context.Context, o client.Object, spec fields) error {
+// PatchSpec merges the given fields into the spec of o.
+func (s *Executor) PatchSpec(ctx context.Context, o client.Object, spec fields) error {
 	body, err := json.Marshal(fields{"spec": spec})
 	if err != nil {
 		return err
@@ -155,15 +164,15 @@ func (s *Executor) editWeight(ctx context.Context, weight int) error {
 		client.RawPatch(types.JSONPatchType, fmt.Appendf(nil, "["+set+","+set+"]", 0, 100-weight, 1, weight)))
 }
 
-// unpin removes the pod template hash from the selector of the stable or active Service. That
-// change does not trigger a reconcile (service/service.go:169, v1.8.2), so unpin waits for the
+// UnpinStable removes the pod template hash from the selector of the stable or active Service. That
+// change does not trigger a reconcile (service/service.go:169, v1.8.2), so it waits for the
 // controller's watch to catch up and then annotates the Rollout to trigger one.
-func (s *Executor) unpin(ctx context.Context, ro *v1alpha1.Rollout) error {
+func (s *Executor) UnpinStable(ctx context.Context, ro *v1alpha1.Rollout) error {
 	name := cmp.Or(s.names().active, s.names().stable)
 	if now := s.observe(); pingIsStable(&now.rollout) {
 		name = s.names().canary
 	}
-	err := s.patch(ctx, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: name}}, fields{"selector": fields{hashLabel: nil}})
+	err := s.PatchSpec(ctx, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: name}}, fields{"selector": fields{hashLabel: nil}})
 	if err := cmp.Or(err, s.Stage.WaitUnchanged(ctx, Rollouts, settlePeriod, idleLimit)); err != nil {
 		return err
 	}

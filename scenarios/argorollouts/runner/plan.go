@@ -32,6 +32,8 @@ type RolloutPlan struct {
 	// AddClaims adds claims and the series they need to the prediction. If it is nil, the
 	// prediction uses TraceClaims.
 	AddClaims func(*judge.Prediction)
+	// SendFuncs performs the kinds of move that only this scenario uses.
+	SendFuncs map[rollouts.MoveKind]SendFunc
 	// Guards lists the guards that are evaluated by default.
 	Guards GuardSet
 	Notes  []string

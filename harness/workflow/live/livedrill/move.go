@@ -3,7 +3,6 @@ package livedrill
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -21,10 +20,6 @@ var (
 	replicasField = []string{"spec", "replicas"}
 )
 
-// statusCommands are the moves that write only the Rollout's status.
-var statusCommands = []string{rollout.MovePromote, rollout.MovePromoteFull, rollout.MoveSkipStep, rollout.MoveSkipAll,
-	rollout.MoveAbort, rollout.MoveRetry}
-
 // moveScope describes what a move writes and the trust tier that it needs.
 type moveScope struct {
 	tier trust.Tier
@@ -37,30 +32,22 @@ type moveScope struct {
 // scopeOf returns what a move writes. It fails for moves that work only on clusters managed by
 // Reckon.
 func scopeOf(m rollout.ScriptMove) (moveScope, error) {
-	spec := func(field []string) (moveScope, error) { return moveScope{trust.Template, runner.Rollouts, field}, nil }
-	switch {
-	case m.Lose != nil || m.Regain != nil:
-		return moveScope{}, fmt.Errorf("%s: pods are not ours there, and nobody decides over their readiness", m)
-	case m.Set != nil || m.Load != nil ||
-		slices.Contains([]string{rollout.MoveAnalysisSucceeds, rollout.MoveAnalysisFails, rollout.MoveUnpinStable, rollout.MoveRestartPods},
-			m.Keyword):
-		return moveScope{}, fmt.Errorf("%s: that is made on clusters of Reckon's own only; leave out --context", m)
-	case m.AffectsController():
-		return moveScope{}, fmt.Errorf("%s: the controller there is not ours; `reckon watch --all` judges its upgrade", m)
-	case m.Keyword == rollout.MoveApplyAgain:
-		return moveScope{}, fmt.Errorf("%s: there is no manifest here; write what it changes, and by git if Git applies it", m)
-	case m.By != "" || m.Until != nil || m.Wait != nil:
-		return moveScope{tier: trust.Watch}, nil
-	case slices.Contains(statusCommands, m.Keyword):
-		return moveScope{tier: trust.Status, resource: runner.Rollouts + "/status"}, nil
-	case m.Keyword == rollout.MoveUpdate, m.Keyword == rollout.MoveRollBack:
-		return spec(templateField)
-	case m.Steps != nil, m.Keyword == rollout.MoveDropLastWeight:
-		return spec(stepsField)
-	case m.Scale != nil:
-		return spec(replicasField)
+	effect, err := m.LiveEffect()
+	if err != nil {
+		return moveScope{}, err
 	}
-	return moveScope{}, fmt.Errorf("%s: no move for a cluster of somebody's", m)
+	if m.By != "" {
+		effect = rollout.WritesNothing
+	}
+	return scopes[effect], nil
+}
+
+var scopes = map[rollout.LiveEffect]moveScope{
+	rollout.WritesNothing:  {tier: trust.Watch},
+	rollout.WritesStatus:   {tier: trust.Status, resource: runner.Rollouts + "/status"},
+	rollout.WritesTemplate: {trust.Template, runner.Rollouts, templateField},
+	rollout.WritesSteps:    {trust.Template, runner.Rollouts, stepsField},
+	rollout.WritesReplicas: {trust.Template, runner.Rollouts, replicasField},
 }
 
 // changesSpec reports whether Reckon itself changes the Rollout's spec in s.

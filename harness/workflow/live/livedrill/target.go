@@ -135,7 +135,7 @@ func (t *target) make(ctx context.Context, m rollout.ScriptMove) error {
 	case err != nil || r.resource == "":
 		return err
 	case r.field == nil:
-		return t.command(ctx, m.Keyword)
+		return t.command(ctx, m)
 	}
 	return t.change(ctx, r.field, func(o *unstructured.Unstructured) (any, error) { return t.value(ctx, m, o) })
 }
@@ -238,17 +238,12 @@ func (t *target) patch(ctx context.Context, o *unstructured.Unstructured, field 
 }
 
 // command sends the equivalent of a `kubectl argo rollouts` command.
-func (t *target) command(ctx context.Context, word string) error {
+func (t *target) command(ctx context.Context, m rollout.ScriptMove) error {
 	ro := &v1alpha1.Rollout{}
 	if err := t.client.Get(ctx, client.ObjectKey{Namespace: t.Namespace, Name: t.name}, ro); err != nil {
 		return err
 	}
-	c := argorollouts.NewCommands(t.client, t.Version)
-	return map[string]func(context.Context, *v1alpha1.Rollout) error{
-		rollout.MovePromote: c.Promote, rollout.MovePromoteFull: c.PromoteFull, rollout.MoveSkipStep: c.SkipStep,
-		rollout.MoveSkipAll: c.SkipAllSteps,
-		rollout.MoveAbort:   c.Abort, rollout.MoveRetry: c.Retry,
-	}[word](ctx, ro)
+	return runner.SendCommand(ctx, argorollouts.NewCommands(t.client, t.Version), m.Action(), ro)
 }
 
 // currentState returns the Rollout's state as inferred from the recording so far.

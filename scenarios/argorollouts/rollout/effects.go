@@ -1,43 +1,19 @@
 package rollout
 
 import (
-	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
-	"time"
 
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
-// dispatch translates a script move into model moves and applies them.
-func (c *Simulation) dispatch(move ScriptMove) {
-	switch {
-	case move.Lose != nil:
-		c.lose(*move.Lose)
-	case move.Regain != nil:
-		c.regain(*move.Regain)
-	case move.Scale != nil:
-		c.do(rollouts.Scale(*move.Scale))
-	case move.Steps != nil:
-		c.editSteps(*move.Steps)
-	case move.Set != nil:
-		spec := move.Set.applyTo(c.Machine().Spec())
-		c.rejectIf((spec.DynamicStableScale || move.Set.MinPodsPerReplicaSet != nil) &&
-			(spec.Routing == rollouts.RoutingNone || spec.BlueGreen != nil), "expected of a canary with traffic routing")
-		c.do(rollouts.RolloutMove{Act: rollouts.ActEdit, Spec: spec})
-	case move.Load != nil:
-		c.simulateLoad(*move.Load)
-	case move.Keyword == MoveRestartPods:
-		c.restartPods()
-	case move.Keyword != "":
-		c.command(move)
-	case move.Controller != "":
-		c.do(rollouts.RolloutMove{Act: rollouts.ActController, Version: move.Controller})
-	case move.Wait != nil:
-		c.do(rollouts.Elapse(int((move.Wait.Std() + time.Second - 1) / time.Second)))
-	}
+func (c *Simulation) setFields(move ScriptMove) {
+	spec := move.Set.applyTo(c.Machine().Spec())
+	c.rejectIf((spec.DynamicStableScale || move.Set.MinPodsPerReplicaSet != nil) &&
+		(spec.Routing == rollouts.RoutingNone || spec.BlueGreen != nil), "expected of a canary with traffic routing")
+	c.do(rollouts.RolloutMove{Act: rollouts.ActEdit, Spec: spec})
 }
 
 func (c *Simulation) editSteps(steps rolloutspec.Steps) {
@@ -51,7 +27,7 @@ func (c *Simulation) editSteps(steps rolloutspec.Steps) {
 
 // restartPods simulates spec.restartAt. The controller evicts the first pods, and then all
 // replacements become ready.
-func (c *Simulation) restartPods() {
+func (c *Simulation) restartPods(ScriptMove) {
 	w := c.Machine().World()
 	rs, _ := c.Machine().ReplicaSet(w.Template)
 	other := func(o rollouts.ReplicaSet) bool { return o.Size > 0 && o.Version != rs.Version }
@@ -66,59 +42,39 @@ func (c *Simulation) restartPods() {
 	c.do(rollouts.Ready(rs.Version, rs.Size))
 }
 
-// command applies a keyword move.
-func (c *Simulation) command(move ScriptMove) {
-	switch move.Keyword {
-	case MoveUpdate:
-		c.updated = fmt.Sprintf("v%d", len(c.versions)+1)
-		c.deploy(c.updated)
-	case MoveApplyAgain:
-		c.reapplyManifest()
-	case MoveDropLastWeight:
-		steps, ok := WithoutLastWeight(c.steps)
-		if !ok {
-			c.noteNoOp("no step sets a weight, so nothing happens")
-			return
-		}
+func (c *Simulation) update(ScriptMove) {
+	c.updated = fmt.Sprintf("v%d", len(c.versions)+1)
+	c.deploy(c.updated)
+}
+
+func (c *Simulation) dropLastWeight(ScriptMove) {
+	if steps, ok := WithoutLastWeight(c.steps); ok {
 		c.editSteps(steps)
-	case MoveRollBack:
-		version, ok := rollouts.UndoTarget(c.Machine().World().Sets, move.Revision)
-		if !ok {
-			c.noteNoOp("there is no version to go back to, so nothing happens")
-			return
-		}
-		c.deploy(version)
-	default:
-		c.send(move.Keyword)
+	} else {
+		c.noteNoOp("no step sets a weight, so nothing happens")
 	}
 }
 
-// send applies a keyword move that maps directly to a model action. It adds a note if the move
-// makes little sense in the current state.
-func (c *Simulation) send(word string) {
-	switch status := c.Machine().Status(); word {
-	case MovePromote:
-		if !status.Paused {
-			c.note("nothing is paused then: the command skips a step, if there is one left")
-		}
-	case MoveAbort, MovePromoteFull, MoveSkipStep, MoveSkipAll:
-		if status.Stable == status.Current {
-			c.noteNoOp("no update is under way then%s", c.finishedUpdateHint())
-		}
-	case MoveAnalysisSucceeds, MoveAnalysisFails:
-		if !c.Machine().Analysing() {
-			c.noteNoOp("no analysis runs then%s", c.finishedUpdateHint())
-		}
-	case MoveUnpinStable:
-		c.note("the script wakes the controller, which by itself takes no notice until its next pass, up to 15 minutes later")
-		c.rejectIf(c.manifestSpec.Routing != rollouts.RoutingServices, "no Service tells the versions apart with routing: %s",
-			c.manifestSpec.Routing)
-	case MoveRetry:
-		if !status.Abort {
-			c.noteNoOp("nothing is aborted then")
-		}
+func (c *Simulation) rollBack(move ScriptMove) {
+	if version, ok := rollouts.UndoTarget(c.Machine().World().Sets, move.Revision); ok {
+		c.deploy(version)
+	} else {
+		c.noteNoOp("there is no version to go back to, so nothing happens")
 	}
-	c.do(rollouts.Do(cmp.Or(modelActions[word], rollouts.MoveKind(word))))
+}
+
+// expectUpdate adds a note if no update is in progress.
+func (c *Simulation) expectUpdate(ScriptMove) {
+	if c.Machine().Status().FullyPromoted() {
+		c.noteNoOp("no update is under way then%s", c.finishedUpdateHint())
+	}
+}
+
+// expectAnalysis adds a note if no analysis is running.
+func (c *Simulation) expectAnalysis(ScriptMove) {
+	if !c.Machine().Analysing() {
+		c.noteNoOp("no analysis runs then%s", c.finishedUpdateHint())
+	}
 }
 
 // finishedUpdateHint suggests "until" for a move that came after the update had finished. An update
@@ -130,10 +86,6 @@ func (c *Simulation) finishedUpdateHint() string {
 	}
 	return fmt.Sprintf(", as the update is over; `update, until %d` stops on its way", *c.steps[first].SetWeight)
 }
-
-// modelActions maps keywords to model actions where their names differ.
-var modelActions = map[string]rollouts.MoveKind{MoveRestartController: rollouts.ActController,
-	MovePromoteFull: rollouts.ActPromoteFull, MoveSkipStep: rollouts.ActSkipStep, MoveSkipAll: rollouts.ActSkipAll}
 
 // WithoutLastWeight returns steps without the last setWeight step. It returns false if there is
 // none.
@@ -158,7 +110,7 @@ func (c *Simulation) deploy(version string) {
 }
 
 // reapplyManifest restores every field in which the Rollout differs from the manifest.
-func (c *Simulation) reapplyManifest() {
+func (c *Simulation) reapplyManifest(ScriptMove) {
 	spec, made := c.Machine().Spec(), c.modelMoves
 	if spec.Replicas != c.manifestSpec.Replicas {
 		c.do(rollouts.Scale(c.manifestSpec.Replicas))

@@ -1,0 +1,353 @@
+package rollout
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// Names of the moves that other code refers to.
+const (
+	MoveUpdate            = "update"
+	MoveRollBack          = "roll back"
+	MovePromote           = "promote"
+	MovePromoteFull       = "promote full"
+	MoveSkipStep          = "skip step"
+	MoveSkipAll           = "skip all steps"
+	MoveAbort             = "abort"
+	MoveRetry             = "retry"
+	MoveDropLastWeight    = "drop last weight"
+	MoveApplyAgain        = "apply again"
+	MoveAnalysisSucceeds  = "analysis passes"
+	MoveAnalysisFails     = "analysis fails"
+	MoveRestartController = "restart controller"
+	untilName             = "until"
+)
+
+// Details holds the moves that take an argument, and the modifiers By and AtOnce.
+type Details struct {
+	Lose   *Pods              `json:"lose,omitempty"`
+	Regain *Pods              `json:"regain,omitempty"`
+	Scale  *int               `json:"scale,omitempty"`
+	Steps  *rolloutspec.Steps `json:"steps,omitempty"`
+	Wait   *scenario.Duration `json:"wait,omitempty"`
+	Set    *Fields            `json:"set,omitempty"`
+	// Load is the load that an HPA sees, as a percentage of its target at the current replica
+	// count.
+	Load *int `json:"load,omitempty"`
+	// Controller is the release that replaces the running controller.
+	Controller string `json:"controller,omitempty"`
+	// Until modifies the previous move: the next move starts as soon as the canary has this
+	// percentage of the traffic.
+	Until *int `json:"until,omitempty"`
+	// By names who performs the move on a user's cluster: one of ExternalActors, or "" for Reckon.
+	By string `json:"by,omitempty"`
+	// AtOnce applies the move right after the controller's first reaction to the previous one,
+	// without waiting for pods or timers.
+	AtOnce bool `json:"atOnce,omitempty"`
+}
+
+// mappingKeys lists the moves in Details, in the order in which error messages name them.
+var mappingKeys = []string{"lose", "regain", "scale", "load", "steps", "set", "wait", "controller", untilName}
+
+// LiveEffect is what a move writes on an existing cluster.
+type LiveEffect int
+
+// The effects of a move on an existing cluster.
+const (
+	liveRefused LiveEffect = iota
+	WritesNothing
+	WritesStatus
+	WritesTemplate
+	WritesSteps
+	WritesReplicas
+)
+
+// moveDefinition defines a move. The parser, the help, the JSON schema and the table in README.md
+// are derived from it.
+type moveDefinition struct {
+	name    string
+	aliases []string
+	// help is the move's description in README.md.
+	help string
+
+	// isSet reports whether a Details holds this move. It is nil for a keyword.
+	isSet func(Details) bool
+	// example shows the move with its arguments, and arguments is a regular expression for the text
+	// after the name.
+	example, arguments string
+	// parse stores the words after the name. It is nil if the move can only be written as a mapping.
+	parse  func(*Details, []string) error
+	format func(Details) string
+	check  func(ScriptMove) error
+
+	// live is the effect on an existing cluster. By default the move is refused there, and refusal
+	// optionally gives the reason.
+	live    LiveEffect
+	refusal string
+
+	// simulate applies model moves, adds notes and rejects states that the model does not cover.
+	// action is applied after it. Both are optional.
+	simulate func(*Simulation, ScriptMove)
+	action   rollouts.MoveKind
+	// execute performs action on a cluster. It is nil for actions that other scenarios also use,
+	// which runner.Executor.Send performs.
+	execute runner.SendFunc
+}
+
+func (d *moveDefinition) isKeyword() bool     { return d.isSet == nil }
+func (d *moveDefinition) isMappingOnly() bool { return d.isSet != nil && d.parse == nil }
+
+const (
+	loseExample       = "lose 3 canary"
+	podsArguments     = `( [0-9]+( ?%)?)?( (pods?|of))* (canary|stable)( pods?)?`
+	podsRefusal       = "pods are not ours there, and nobody decides over their readiness"
+	controllerRefusal = "the controller there is not ours; `reckon watch --all` judges its upgrade"
+)
+
+// moveTable defines all moves, in the order of the help. Run `make pages` after changing it.
+var moveTable = []*moveDefinition{
+	{
+		name: MoveUpdate, live: WritesTemplate, simulate: (*Simulation).update,
+		help: "applies a new version of the template: v2, then v3 and so on; v1 is deployed before the script starts",
+	},
+	{
+		name: MoveRollBack, aliases: []string{"rollback", "undo"}, arguments: ` to [0-9]+`,
+		live: WritesTemplate, simulate: (*Simulation).rollBack,
+		help: "applies the previous version, as `kubectl argo rollouts undo` does; `roll back to 3` applies that revision",
+	},
+	{
+		name: MovePromote, live: WritesStatus, action: rollouts.ActPromote,
+		help: "`kubectl argo rollouts promote`",
+		simulate: func(c *Simulation, _ ScriptMove) {
+			if !c.Machine().Status().Paused {
+				c.note("nothing is paused then: the command skips a step, if there is one left")
+			}
+		},
+	},
+	{
+		name: MovePromoteFull, aliases: []string{"promote --full"},
+		live: WritesStatus, simulate: (*Simulation).expectUpdate, action: rollouts.ActPromoteFull,
+		help: "skips the remaining steps, pauses and analyses",
+	},
+	{
+		name: MoveSkipStep, aliases: []string{"promote --skip-current-step"},
+		live: WritesStatus, simulate: (*Simulation).expectUpdate, action: rollouts.ActSkipStep,
+		help: "moves the step index forward by one",
+	},
+	{
+		name: MoveSkipAll, aliases: []string{"promote --skip-all-steps"},
+		live: WritesStatus, simulate: (*Simulation).expectUpdate, action: rollouts.ActSkipAll,
+		help: "moves the step index to the end",
+	},
+	{
+		name: MoveAbort, live: WritesStatus, simulate: (*Simulation).expectUpdate, action: rollouts.ActAbort,
+		help: "`kubectl argo rollouts abort`",
+	},
+	{
+		name: MoveRetry, live: WritesStatus, action: rollouts.ActRetry,
+		help: "`kubectl argo rollouts retry rollout`",
+		simulate: func(c *Simulation, _ ScriptMove) {
+			if !c.Machine().Status().Abort {
+				c.noteNoOp("nothing is aborted then")
+			}
+		},
+	},
+	{
+		name: "lose", example: loseExample, arguments: podsArguments, refusal: podsRefusal,
+		help: "makes that many pods unready, one after the other, as when their node fails. Also `lose 80% stable` " +
+			"(of the ready pods, rounded up) and `{lose: {pods: 3, of: canary}}`",
+		isSet:  func(d Details) bool { return d.Lose != nil },
+		parse:  func(d *Details, args []string) error { return parsePods(&d.Lose, args) },
+		format: func(d Details) string { return "lose " + d.Lose.String() },
+		check: func(m ScriptMove) error {
+			return errorIf(m.Lose.Pods < 1 && m.Lose.Percent == 0, "lose: how many pods? Expected at least 1, such as %q", loseExample)
+		},
+		simulate: func(c *Simulation, m ScriptMove) { c.lose(*m.Lose) },
+	},
+	{
+		name: "regain", example: "regain canary", arguments: podsArguments, refusal: podsRefusal,
+		help:   "makes the lost pods ready again. `regain 2 canary` and `regain 50% stable` (rounded up) restore some of them",
+		isSet:  func(d Details) bool { return d.Regain != nil },
+		parse:  func(d *Details, args []string) error { return parsePods(&d.Regain, args) },
+		format: func(d Details) string { return "regain " + d.Regain.String() },
+		check: func(m ScriptMove) error {
+			return errorIf(m.Regain.Pods < 0, "regain: %d is no number of pods", m.Regain.Pods)
+		},
+		simulate: func(c *Simulation, m ScriptMove) { c.regain(*m.Regain) },
+	},
+	{
+		name: "scale", example: "scale 20", arguments: `( to)? [0-9]+`, live: WritesReplicas,
+		help:   "changes `spec.replicas`",
+		isSet:  func(d Details) bool { return d.Scale != nil },
+		parse:  func(d *Details, args []string) error { return parseNumber(&d.Scale, args) },
+		format: func(d Details) string { return fmt.Sprintf("scale %d", *d.Scale) },
+		check: func(m ScriptMove) error {
+			return errorIf(*m.Scale < 0 || *m.Scale > maxReplicas,
+				"scale: %d is no number of replicas, expected 0 to %d", *m.Scale, maxReplicas)
+		},
+		simulate: func(c *Simulation, m ScriptMove) { c.do(rollouts.Scale(*m.Scale)) },
+	},
+	{
+		name: MoveDropLastWeight, live: WritesSteps, simulate: (*Simulation).dropLastWeight,
+		help: "removes the last `setWeight` from the steps",
+	},
+	{
+		name: "wait", example: "wait 30s", arguments: ` [0-9a-zµ.]+`, live: WritesNothing,
+		help:  "lets time pass",
+		isSet: func(d Details) bool { return d.Wait != nil },
+		parse: func(d *Details, args []string) error {
+			d.Wait = new(scenario.Duration)
+			return d.Wait.UnmarshalText([]byte(strings.Join(args, "")))
+		},
+		format: func(d Details) string { return "wait " + d.Wait.String() },
+		simulate: func(c *Simulation, m ScriptMove) {
+			c.do(rollouts.Elapse(int((m.Wait.Std() + time.Second - 1) / time.Second)))
+		},
+	},
+	{
+		name: untilName, example: "until 25", arguments: ` [0-9]+%?`, live: WritesNothing,
+		help:   "starts the next move as soon as the canary has reached that weight; see below",
+		isSet:  func(d Details) bool { return d.Until != nil },
+		parse:  func(d *Details, args []string) error { return parseNumber(&d.Until, args) },
+		format: func(d Details) string { return fmt.Sprintf("until %d", *d.Until) },
+		check: func(m ScriptMove) error {
+			return cmp.Or(errorIf(*m.Until < 0 || *m.Until > 100, "until: %d is no weight to wait for, expected 0 to 100", *m.Until),
+				errorIf(m.AtOnce, "until waits, and so cannot be at once"))
+		},
+	},
+	{
+		name: MoveApplyAgain, simulate: (*Simulation).reapplyManifest,
+		refusal: "there is no manifest here; write what it changes, and by git if Git applies it",
+		help:    "applies the manifest of the last update, which restores its replicas, steps, fields and version",
+	},
+	{
+		name: "restart pods", aliases: []string{"restart"}, simulate: (*Simulation).restartPods,
+		help: "`kubectl argo rollouts restart`. Only between updates and with all pods ready; the next move waits for its end",
+	},
+	{
+		name: MoveAnalysisSucceeds, simulate: (*Simulation).expectAnalysis, action: rollouts.ActPass,
+		help: "ends the running analysis as successful. In a script with this move or the next, each analysis or experiment " +
+			"step and a `prePromotionAnalysis` wait for one of them",
+	},
+	{
+		name: MoveAnalysisFails, simulate: (*Simulation).expectAnalysis, action: rollouts.ActFail,
+		help: "ends the running analysis as failed",
+	},
+	{
+		name: "load", example: "load 150", arguments: ` [0-9]+%?`,
+		help: "sets the traffic to 150 % of what the replicas are sized for; each pod carries its share. A real autoscaler " +
+			"evaluates their mean once and may scale. Once in a script, canaries only",
+		isSet:  func(d Details) bool { return d.Load != nil },
+		parse:  func(d *Details, args []string) error { return parseNumber(&d.Load, args) },
+		format: func(d Details) string { return fmt.Sprintf("load %d", *d.Load) },
+		check: func(m ScriptMove) error {
+			return errorIf(*m.Load < 1 || *m.Load > 10000, "load: expected 1 to 10000 percent, not %d", *m.Load)
+		},
+		simulate: func(c *Simulation, m ScriptMove) { c.simulateLoad(*m.Load) },
+	},
+	{
+		name: "unpin stable", action: rollouts.ActUnpin, execute: (*runner.Executor).UnpinStable,
+		help: "removes the hash from the selector of the stable or active Service, as when it is replaced from Git or has " +
+			"just become ping or pong",
+		simulate: func(c *Simulation, _ ScriptMove) {
+			c.note("the script wakes the controller, which by itself takes no notice until its next pass, up to 15 minutes later")
+			c.rejectIf(c.manifestSpec.Routing != rollouts.RoutingServices, "no Service tells the versions apart with routing: %s",
+				c.manifestSpec.Routing)
+		},
+	},
+	{
+		name: "stop controller", refusal: controllerRefusal, action: rollouts.ActStop,
+		help: "shuts the controller down gracefully; no controller reacts to the following moves",
+	},
+	{
+		name: "kill controller", refusal: controllerRefusal, action: rollouts.ActKill,
+		help: "terminates the controller immediately; no controller reacts to the following moves",
+	},
+	{
+		name: MoveRestartController, aliases: []string{"start controller"}, refusal: controllerRefusal, action: rollouts.ActController,
+		help: "stops the controller if it is running, and starts it again",
+	},
+	{
+		name: "controller", example: "controller v1.9.2", arguments: ` [^ ]+`, refusal: controllerRefusal,
+		help:  "replaces the controller with that release",
+		isSet: func(d Details) bool { return d.Controller != "" },
+		parse: func(d *Details, args []string) error {
+			if len(args) == 1 { // otherwise the phrase is reported as an unknown move
+				d.Controller = args[0]
+			}
+			return nil
+		},
+		format: func(d Details) string { return "controller " + d.Controller },
+		check: func(m ScriptMove) error {
+			return errorIf(scenario.CheckRelease("", m.Controller) != nil,
+				"controller: %q is no version, expected one such as v1.9.2, or directory@v1.9.2", m.Controller)
+		},
+		simulate: func(c *Simulation, m ScriptMove) {
+			c.do(rollouts.RolloutMove{Act: rollouts.ActController, Version: m.Controller})
+		},
+	},
+	{
+		name: "steps", example: "{steps: [...]}", live: WritesSteps,
+		help:     "changes the steps: `{steps: [20, pause forever, 100]}`",
+		isSet:    func(d Details) bool { return d.Steps != nil },
+		format:   func(d Details) string { return "edit steps to " + d.Steps.String() },
+		simulate: func(c *Simulation, m ScriptMove) { c.editSteps(*m.Steps) },
+	},
+	{
+		name: "set", example: "{set: {...}}", simulate: (*Simulation).setFields,
+		help: "changes `rollbackWindow`, `minPodsPerReplicaSet`, `dynamicStableScale`, `scaleDownDelaySeconds` or " +
+			"`abortScaleDownDelaySeconds`: `{set: {rollbackWindow: 3}}`",
+		isSet:  func(d Details) bool { return d.Set != nil },
+		format: func(d Details) string { return "set " + d.Set.String() },
+		check:  func(m ScriptMove) error { return m.Set.check() },
+	},
+}
+
+// definitionNamed returns the move with the given name, or an empty definition.
+func definitionNamed(name string) *moveDefinition {
+	for _, def := range moveTable {
+		if def.name == name {
+			return def
+		}
+	}
+	return &moveDefinition{}
+}
+
+// definition returns the move's entry in moveTable.
+func (m ScriptMove) definition() *moveDefinition {
+	for _, def := range moveTable {
+		if def.isSet != nil && def.isSet(m.Details) {
+			return def
+		}
+	}
+	return definitionNamed(m.Keyword)
+}
+
+// dispatch translates a script move into model moves and applies them.
+func (c *Simulation) dispatch(move ScriptMove) {
+	def := move.definition()
+	if def.simulate != nil {
+		def.simulate(c, move)
+	}
+	if def.action != rollouts.ActNone {
+		c.do(rollouts.Do(def.action))
+	}
+}
+
+// sendFuncs returns the execute functions of moveTable, by action.
+func sendFuncs() map[rollouts.MoveKind]runner.SendFunc {
+	out := map[rollouts.MoveKind]runner.SendFunc{}
+	for _, def := range moveTable {
+		if def.execute != nil {
+			out[def.action] = def.execute
+		}
+	}
+	return out
+}
