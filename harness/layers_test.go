@@ -14,7 +14,7 @@ var layers = map[string][]string{
 	"harness/workflow":  append([]string{"drills", "scenarios", "results"}, libraries...),
 	"drills":            append([]string{"scenarios"}, libraries...),
 	"scenarios":         libraries,
-	"harness/scenario":  {"harness/infra", "harness/judge", "harness/manifest", "harness/model", "harness/recording"},
+	"harness/scenario":  {"harness/infra", "harness/judge", "harness/model", "harness/recording"},
 	"harness/report":    {"harness/judge", "harness/recording"},
 	"harness/infra":     {"harness/recording", "harness/model"},
 	"harness/judge":     {"harness/recording"},
