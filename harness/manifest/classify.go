@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"reckon.dev/reckon/harness/util/parallel"
 )
 
 // API groups of the kinds that are loaded.
@@ -46,7 +48,7 @@ func isLoadedKind(o Object) bool {
 
 // classify sorts objects into the fields of the set.
 func (f *Set) classify(all []Object, namespace string) {
-	parallelFor(len(all), func(i int) {
+	parallel.For(len(all), func(i int) {
 		o := &all[i]
 		if !isLoadedKind(*o) {
 			return

@@ -15,6 +15,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest/repofs"
 	"reckon.dev/reckon/harness/util/bounded"
+	"reckon.dev/reckon/harness/util/parallel"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/manifests"
 )
@@ -69,7 +70,7 @@ type chart struct {
 
 // parseAll parses the files that were read.
 func (r *reader) parseAll() *Parsed {
-	parallelFor(len(r.files), func(i int) { r.files[i].parse() })
+	parallel.For(len(r.files), func(i int) { r.files[i].parse() })
 	all := &Parsed{}
 	for _, c := range r.charts {
 		if r.skipCharts {

@@ -3,6 +3,7 @@ package manifest
 import (
 	"os"
 	"path/filepath"
+	"strings"
 )
 
 // Locate resolves a path in a drill file. It tries the file's directory first, then the working
@@ -18,4 +19,27 @@ func Locate(dir, path string) string {
 		}
 	}
 	return from
+}
+
+// JoinDir resolves a relative path against dir. It leaves Stdin unchanged.
+func JoinDir(dir, path string) string {
+	if dir == "" || path == Stdin || filepath.IsAbs(path) {
+		return path
+	}
+	return filepath.Join(dir, path)
+}
+
+// Select returns the objects of a kind that match the NAME of a FILE#NAME reference, and the
+// qualified names of all objects of that kind. An empty name matches every object.
+func Select(objects []Object, kind, name string) (found []Object, names []string) {
+	for _, o := range objects {
+		if o.GetKind() != kind {
+			continue
+		}
+		full := strings.TrimPrefix(o.String(), kind+" ")
+		if names = append(names, full); name == "" || name == full || name == o.GetName() {
+			found = append(found, o)
+		}
+	}
+	return found, names
 }

@@ -6,16 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"unicode"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
+	"reckon.dev/reckon/harness/util/parallel"
 	"reckon.dev/reckon/harness/util/strictyaml"
 )
 
@@ -232,7 +231,7 @@ func (d document) parseListItems() (values []any, uniqueKeys bool, err error) {
 		return nil, false, nil
 	}
 	read, unique, errs := make([]any, len(pieces)), make([]bool, len(pieces)), make([]error, len(pieces))
-	parallelFor(len(pieces), func(i int) { read[i], unique[i], errs[i] = decode(pieces[i].text) })
+	parallel.For(len(pieces), func(i int) { read[i], unique[i], errs[i] = decode(pieces[i].text) })
 	var items []any
 	for i, piece := range pieces {
 		if errs[i] != nil {
@@ -247,20 +246,6 @@ func (d document) parseListItems() (values []any, uniqueKeys bool, err error) {
 	}
 	list["items"] = items
 	return flatten(list), !slices.Contains(unique, false), nil
-}
-
-// parallelFor calls do for the indices 0 to n-1, using all processors.
-func parallelFor(n int, do func(i int)) {
-	var all sync.WaitGroup
-	workers := runtime.GOMAXPROCS(0)
-	for first := range workers {
-		all.Go(func() {
-			for i := first; i < n; i += workers {
-				do(i)
-			}
-		})
-	}
-	all.Wait()
 }
 
 // splitList splits a block-style List into its items, each as a list of one, and the remaining

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/manifest/repofs"
+	"reckon.dev/reckon/harness/util/parallel"
 )
 
 // Object is a Kubernetes object with its source location.
@@ -216,7 +217,7 @@ func (f *Set) firstProblem() string {
 
 func digest(objects []Object) string {
 	lines := make([]string, len(objects))
-	parallelFor(len(objects), func(i int) {
+	parallel.For(len(objects), func(i int) {
 		raw, err := json.Marshal(objects[i].Object)
 		if err != nil {
 			panic(err) // anything read from YAML can be marshalled

@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -21,6 +20,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/repofs"
+	"reckon.dev/reckon/harness/util/parallel"
 	"reckon.dev/reckon/harness/util/sandbox"
 )
 
@@ -143,20 +143,11 @@ func (s *Source) read(ctx context.Context, paths []string, o Options) (*manifest
 func (s *Source) render(ctx context.Context, all []*rendering, failed *problems) ([]manifest.Object, error) {
 	made := make([][]output, len(all))
 	errs := make([]error, len(all))
-	next := make(chan int)
-	var workers sync.WaitGroup
-	for range runtime.GOMAXPROCS(0) {
-		workers.Go(func() {
-			for i := range next {
-				made[i], errs[i] = all[i].objects()
-			}
-		})
-	}
-	for i := 0; i < len(all) && ctx.Err() == nil; i++ {
-		next <- i
-	}
-	close(next)
-	workers.Wait()
+	parallel.For(len(all), func(i int) {
+		if ctx.Err() == nil {
+			made[i], errs[i] = all[i].objects()
+		}
+	})
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}

@@ -5,9 +5,9 @@ package explore
 import (
 	"context"
 	"crypto/sha256"
-	"runtime"
 	"slices"
-	"sync"
+
+	"reckon.dev/reckon/harness/util/parallel"
 )
 
 // A Space defines a state space with states of type S, moves of type M and discoveries of type F.
@@ -149,27 +149,16 @@ func (x *searcher[S, M, F]) expandLevel(ctx context.Context, level []node[S], ke
 func (x *searcher[S, M, F]) transitions(ctx context.Context, part []node[S]) [][]hashedTransition[S, M, F] {
 	out := make([][]hashedTransition[S, M, F], len(part))
 	known := func(what F) bool { return x.found[what] } // x.found is not written while the workers run
-	work := make(chan int)
-	var all sync.WaitGroup
-	for range runtime.GOMAXPROCS(0) {
-		all.Go(func() {
-			var text []byte
-			for i := range work {
-				for _, step := range x.Next(part[i].state, known) {
-					text = x.AppendKey(text[:0], step.To)
-					out[i] = append(out[i], hashedTransition[S, M, F]{step, hashKey(text)})
-				}
-			}
-		})
-	}
-	for i := range part {
+	parallel.For(len(part), func(i int) {
 		if ctx.Err() != nil {
-			break
+			return
 		}
-		work <- i
-	}
-	close(work)
-	all.Wait()
+		var key []byte
+		for _, step := range x.Next(part[i].state, known) {
+			key = x.AppendKey(key[:0], step.To)
+			out[i] = append(out[i], hashedTransition[S, M, F]{step, hashKey(key)})
+		}
+	})
 	return out
 }
 

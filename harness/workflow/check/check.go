@@ -6,15 +6,13 @@ package check
 
 import (
 	"cmp"
-	"runtime"
 	"slices"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/util/parallel"
 )
 
 // Options configures a check.
@@ -41,10 +39,10 @@ type rolloutEntry struct {
 func Run(f *manifest.Set, o Options) *findings.Report {
 	all := slices.Concat(f.Rollouts, f.DuplicateRollouts)
 	members := make([]rolloutEntry, len(all))
-	parallelFor(len(all), func(i int) { members[i] = readRollout(f, all[i]) })
+	parallel.For(len(all), func(i int) { members[i] = readRollout(f, all[i]) })
 	groups := group(members)
 	a := &evaluator{version: o.Version}
-	parallelFor(len(groups)*len(RolloutRules), func(i int) {
+	parallel.For(len(groups)*len(RolloutRules), func(i int) {
 		k, at := groups[i/len(RolloutRules)], i%len(RolloutRules)
 		k.results[at] = a.evaluateSizes(&RolloutRules[at], k.normalizedSpec, k.sizes)
 	})
@@ -130,14 +128,4 @@ func group(members []rolloutEntry) []*specGroup {
 		k.sizes = slices.Compact(k.sizes)
 	}
 	return out
-}
-
-// parallelFor calls do for each index below n, using all CPUs.
-func parallelFor(n int, do func(i int)) {
-	var all errgroup.Group
-	all.SetLimit(runtime.GOMAXPROCS(0))
-	for i := range n {
-		all.Go(func() error { do(i); return nil })
-	}
-	_ = all.Wait() // no goroutine returns an error
 }

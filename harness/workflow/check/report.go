@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/parallel"
 	"reckon.dev/reckon/scenarios"
 )
 
@@ -40,7 +41,7 @@ func buildReport(f *manifest.Set, o Options, a *evaluator, groups []*specGroup) 
 	}
 	w := &reportBuilder{o, a}
 	found := make([][]findings.Finding, len(members))
-	parallelFor(len(members), func(i int) { found[i] = w.rolloutFindings(members[i], of[i]) })
+	parallel.For(len(members), func(i int) { found[i] = w.rolloutFindings(members[i], of[i]) })
 	for i, m := range members {
 		out.Rollouts = append(out.Rollouts, rolloutOf(m.Object))
 		for _, one := range found[i] {

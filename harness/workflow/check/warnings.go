@@ -6,6 +6,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/parallel"
 )
 
 // warnings returns the unknown and duplicated fields of workloads, autoscalers and
@@ -13,7 +14,7 @@ import (
 func (w *reportBuilder) warnings(f *manifest.Set) []findings.Warning {
 	objects := slices.Concat(f.Rollouts, f.DuplicateRollouts, f.Workloads, f.Companions)
 	found := make([][]findings.Warning, len(objects))
-	parallelFor(len(objects), func(i int) {
+	parallel.For(len(objects), func(i int) {
 		for _, field := range objects[i].FieldWarnings() {
 			at := w.Origin(objects[i], field.Field)
 			found[i] = append(found[i],

@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/parallel"
 	"reckon.dev/reckon/scenarios"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
@@ -35,7 +36,7 @@ func readPodOwners(f *manifest.Set) []podOwner {
 	objects := slices.DeleteFunc(slices.Concat(f.Workloads, f.Rollouts, f.DuplicateRollouts),
 		func(o manifest.Object) bool { return o.InvalidReason != "" })
 	all := make([]podOwner, len(objects))
-	parallelFor(len(all), func(i int) {
+	parallel.For(len(all), func(i int) {
 		all[i].Object = objects[i]
 		all[i].Manifest, all[i].err = workload.ReadWorkload(objects[i], f.PodTemplate(objects[i]), f.CompanionsOf(objects[i]))
 	})
@@ -62,7 +63,7 @@ func readPodOwners(f *manifest.Set) []podOwner {
 func (w *reportBuilder) workloads(f *manifest.Set, to *findings.Report) {
 	all := readPodOwners(f)
 	found := make([][]findings.Finding, len(all))
-	parallelFor(len(all), func(i int) { found[i] = w.workload(all[i]) })
+	parallel.For(len(all), func(i int) { found[i] = w.workload(all[i]) })
 	for i, o := range all {
 		at, kind := rolloutOf(o.Object), ""
 		if o.GetKind() != "Rollout" {

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -182,9 +181,7 @@ func findRollout(named, dir string) (*manifest.Set, manifest.Object, error) {
 	if i := strings.LastIndex(named, "#"); i >= 0 {
 		path, selector = named[:i], named[i+1:]
 	}
-	if dir != "" && path != manifest.Stdin && !filepath.IsAbs(path) {
-		path = filepath.Join(dir, path)
-	}
+	path = manifest.JoinDir(dir, path)
 	f, err := manifest.Read(path, "")
 	if err != nil {
 		return nil, manifest.Object{}, fmt.Errorf("%s: %w", path, err)
@@ -195,33 +192,17 @@ func findRollout(named, dir string) (*manifest.Set, manifest.Object, error) {
 
 // selectRollout returns the Rollout with the given name, or the only Rollout if the name is empty.
 func selectRollout(f *manifest.Set, path, selector string) (manifest.Object, error) {
-	var names []string
-	var found []manifest.Object
-	for _, ro := range f.Rollouts {
-		full := qualifiedName(ro)
-		names = append(names, full)
-		if selector == "" || selector == full || selector == ro.GetName() {
-			found = append(found, ro)
-		}
-	}
+	const maxNames = 5
+	found, names := manifest.Select(f.Rollouts, "Rollout", selector)
 	switch {
 	case len(found) == 1:
 		return found[0], nil
 	case len(found) == 0:
 		return manifest.Object{}, fmt.Errorf("%s has no Rollout %s%s; there are %s", path, selector,
-			suggest.Hint(selector, names), abbreviateList(names))
+			suggest.Hint(selector, names), suggest.List(names, maxNames))
 	}
 	return manifest.Object{}, fmt.Errorf("%s has %d Rollouts, %s: say which, such as %s#%s", path, len(found),
-		abbreviateList(names), path, names[0])
-}
-
-// abbreviateList joins the first five names and counts the rest.
-func abbreviateList(names []string) string {
-	const maxNames = 5
-	if len(names) > maxNames {
-		return strings.Join(names[:maxNames], ", ") + fmt.Sprintf(" and %d more", len(names)-maxNames)
-	}
-	return strings.Join(names, ", ")
+		suggest.List(names, maxNames), path, names[0])
 }
 
 // ParsedRollout is a validated Rollout that can fill the parameters of any number of scenarios.

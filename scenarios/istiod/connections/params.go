@@ -73,8 +73,8 @@ func (f MeshParams) Proxies() driver.ProxyConfig {
 	}
 }
 
-// admissionTime returns how long the replicas need to admit all proxies at their request limit.
-func (f MeshParams) admissionTime() time.Duration {
+// AdmissionTime returns how long the replicas need to admit all proxies at their request limit.
+func (f MeshParams) AdmissionTime() time.Duration {
 	return time.Duration(float64(f.Connections) / (float64(f.Replicas) * f.EffectiveRequestLimit()) * float64(time.Second))
 }
 
@@ -85,7 +85,7 @@ func (f MeshParams) rampTime() time.Duration {
 	if f.Start == StartTogether {
 		return 0
 	}
-	return 2 * f.admissionTime()
+	return 2 * f.AdmissionTime()
 }
 
 // Check rejects parameters for which the scenario's results would be meaningless.

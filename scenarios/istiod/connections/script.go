@@ -64,5 +64,5 @@ func (f MeshParams) Expected(settled time.Duration) time.Duration {
 	if watch == 0 {
 		watch = settled + margin
 	}
-	return 2*NominalStartTime + f.admissionTime() + f.Steady.Std() + NominalStartTime + watch
+	return 2*NominalStartTime + f.AdmissionTime() + f.Steady.Std() + NominalStartTime + watch
 }

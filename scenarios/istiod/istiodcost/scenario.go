@@ -8,7 +8,6 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/component"
-	"reckon.dev/reckon/harness/model/istiod/connmodel"
 	"reckon.dev/reckon/harness/model/istiod/memmodel"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/istiod/connections"
@@ -111,15 +110,7 @@ const (
 func (p *Params) expectedDuration() time.Duration {
 	l := p.load()
 	sent := time.Duration(l.Connections*l.Visible) * pushTime
+	mesh := connections.MeshParams{Connections: p.Connections, Replicas: 1, RequestLimit: p.RequestLimit}
 	return time.Duration(p.services())*writeTime + 2*connections.NominalStartTime + p.rampTime() + 2*sent +
-		p.admission() + 4*quietPeriod + 3*sampleDelay
-}
-
-// admission returns how long istiod needs to admit all proxies at its request limit.
-func (p *Params) admission() time.Duration {
-	limit := p.RequestLimit
-	if limit == 0 {
-		limit = connmodel.RequestLimit(1)
-	}
-	return time.Duration(float64(p.Connections) / limit * float64(time.Second))
+		mesh.AdmissionTime() + 4*quietPeriod + 3*sampleDelay
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -162,9 +161,7 @@ func (m *Manifest) FormatValue(param string) string {
 // kind.
 func findWorkload(kind, named, dir string) (*Manifest, error) {
 	path, name, _ := strings.Cut(named, "#")
-	if dir != "" && path != manifest.Stdin && !filepath.IsAbs(path) {
-		path = filepath.Join(dir, path)
-	}
+	path = manifest.JoinDir(dir, path)
 	all, err := manifest.ReadWorkloads(path, "")
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
@@ -173,17 +170,7 @@ func findWorkload(kind, named, dir string) (*Manifest, error) {
 	if err != nil {
 		return nil, err
 	}
-	var names []string
-	var found []manifest.Object
-	for _, o := range all.Objects {
-		if o.GetKind() != kind {
-			continue
-		}
-		full := strings.TrimPrefix(o.String(), kind+" ")
-		if names = append(names, full); name == "" || name == full || name == o.GetName() {
-			found = append(found, o)
-		}
-	}
+	found, names := manifest.Select(all.Objects, kind, name)
 	switch {
 	case len(names) == 0:
 		return nil, fmt.Errorf("%s has no %s", path, kind)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -16,7 +15,7 @@ import (
 
 // List returns the clusters under root, oldest first.
 func List(root string) ([]cluster.Summary, error) {
-	states, err := readStates(root)
+	states, err := cluster.ReadStates[state](root)
 	var out []cluster.Summary
 	for _, s := range states {
 		out = append(out, cluster.Summary{
@@ -24,12 +23,7 @@ func List(root string) ([]cluster.Summary, error) {
 			Detached: s.Detached, OwnerAlive: s.Owner.Alive(), Running: s.running(), Processes: len(s.Processes), Labels: s.Labels,
 		})
 	}
-	slices.SortFunc(out, func(a, b cluster.Summary) int {
-		if c := a.Created.Compare(b.Created); c != 0 {
-			return c
-		}
-		return strings.Compare(a.Name, b.Name)
-	})
+	cluster.SortByAge(out)
 	return out, err
 }
 
@@ -62,7 +56,7 @@ func Clean(ctx context.Context, root string, all bool) ([]cluster.RemovedResourc
 		return nil, err
 	}
 	defer unlock()
-	states, err := readStates(root)
+	states, err := cluster.ReadStates[state](root)
 	errs := []error{err}
 	var removed []cluster.RemovedResource
 	for name, s := range states {
@@ -85,7 +79,7 @@ func removeCluster(ctx context.Context, root, name string) ([]cluster.RemovedRes
 	removed, err := killMarked(ctx, func(m process.Mark) bool { return m.Root == root && m.Cluster == name })
 	errs := []error{err}
 	dir := clusterDir(root, name)
-	s, err := readState(dir)
+	s, err := cluster.ReadState[state](dir)
 	if errors.Is(err, os.ErrNotExist) {
 		return removed, errors.Join(errs...)
 	}

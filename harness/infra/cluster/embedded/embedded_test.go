@@ -177,9 +177,9 @@ func TestCleanChecksIdentity(t *testing.T) {
 	identity.Start--
 	dead := self
 	dead.Start--
-	writeTestState(t, root, &state{Name: "crashed", Owner: dead, Phase: phaseReady,
+	writeTestState(t, root, &state{Name: "crashed", Owner: dead, Phase: cluster.PhaseReady,
 		Processes: []processState{{Name: etcdName, Identity: identity}}})
-	writeTestState(t, root, &state{Name: "living", Owner: self, Phase: phaseCreating})
+	writeTestState(t, root, &state{Name: "living", Owner: self, Phase: cluster.PhaseCreating})
 	mine := filepath.Join(root, "holiday-pictures")
 	half := filepath.Join(root, scratchPrefix+"gone-123")
 	for _, dir := range []string{mine, half} {
@@ -235,10 +235,10 @@ func TestAbandoned(t *testing.T) {
 		want  bool
 	}{
 		"owner lives":                {state{Owner: self}, false},
-		"owner died":                 {state{Owner: dead, Phase: phaseReady, Processes: both(self)}, true},
-		"detached, owner went":       {state{Owner: dead, Phase: phaseReady, Detached: true, Processes: both(self)}, false},
-		"detached, owner died early": {state{Owner: dead, Phase: phaseCreating, Detached: true, Processes: both(self)}, true},
-		"detached, machine rebooted": {state{Owner: dead, Phase: phaseReady, Detached: true, Processes: both(dead)}, true},
+		"owner died":                 {state{Owner: dead, Phase: cluster.PhaseReady, Processes: both(self)}, true},
+		"detached, owner went":       {state{Owner: dead, Phase: cluster.PhaseReady, Detached: true, Processes: both(self)}, false},
+		"detached, owner died early": {state{Owner: dead, Phase: cluster.PhaseCreating, Detached: true, Processes: both(self)}, true},
+		"detached, machine rebooted": {state{Owner: dead, Phase: cluster.PhaseReady, Detached: true, Processes: both(dead)}, true},
 	} {
 		if got := c.state.abandoned(); got != c.want {
 			t.Errorf("%s: abandoned = %v", name, got)

@@ -570,10 +570,10 @@ func TestDetached(t *testing.T) {
 		t.Errorf("Clean removed a running detached cluster: %v, %v", removed, err)
 	}
 	list, err := List(cfg.Root)
-	if err != nil || len(list) != 1 || list[0].Running != 5 || list[0].Phase != phaseReady {
+	if err != nil || len(list) != 1 || list[0].Running != 5 || list[0].Phase != cluster.PhaseReady {
 		t.Fatalf("%+v, %v", list, err)
 	}
-	s, err := readState(clusterDir(cfg.Root, "stays"))
+	s, err := cluster.ReadState[state](clusterDir(cfg.Root, "stays"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -596,7 +596,7 @@ func TestCleanAfterDetachedCreatorIsKilled(t *testing.T) {
 	cfg := testConfig(t)
 	o := startHelper(t, "up", "RECKON_TEST_ROOT="+cfg.Root, "RECKON_TEST_DETACHED=1", "RECKON_TEST_NAME=half")
 	await.Until(t, "a first process", func() bool {
-		s, err := readState(clusterDir(cfg.Root, "half"))
+		s, err := cluster.ReadState[state](clusterDir(cfg.Root, "half"))
 		return err == nil && s.running() > 0
 	})
 	o.kill()

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+
+	"reckon.dev/reckon/harness/infra/cluster"
 )
 
 // layout provides the paths in a cluster's directory.
@@ -19,7 +21,7 @@ import (
 //	              logs/*.log
 type layout struct{ dir string }
 
-func (l layout) state() string                 { return filepath.Join(l.dir, "cluster.json") }
+func (l layout) state() string                 { return filepath.Join(l.dir, cluster.StateFile) }
 func (l layout) kubeconfig() string            { return filepath.Join(l.dir, "kubeconfig") }
 func (l layout) pki(file string) string        { return filepath.Join(l.dir, "pki", file) }
 func (l layout) config(file string) string     { return filepath.Join(l.dir, "config", file) }

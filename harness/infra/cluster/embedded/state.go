@@ -2,19 +2,10 @@ package embedded
 
 import (
 	"encoding/json"
-	"errors"
-	"fmt"
-	"os"
-	"path/filepath"
 	"time"
 
+	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/process"
-)
-
-// Phases of a cluster.
-const (
-	phaseCreating = "creating"
-	phaseReady    = "ready"
 )
 
 // state is the content of cluster.json. Other processes use it to list, stop and clean up the
@@ -50,47 +41,6 @@ func (s *state) write(l layout) error {
 	return replaceFile(l.state(), append(data, '\n'))
 }
 
-func readState(dir string) (*state, error) {
-	data, err := os.ReadFile(layout{dir}.state())
-	if err != nil {
-		return nil, err
-	}
-	s := &state{}
-	if err := json.Unmarshal(data, s); err != nil {
-		return nil, fmt.Errorf("%s: %w", layout{dir}.state(), err)
-	}
-	return s, nil
-}
-
-// readStates reads the state of every cluster under root and skips directories without a state
-// file. It returns an error for corrupt files along with the states it could read.
-func readStates(root string) (map[string]*state, error) {
-	entries, err := os.ReadDir(root)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	out := map[string]*state{}
-	var errs []error
-	for _, entry := range entries {
-		if !entry.IsDir() || isScratch(entry.Name()) {
-			continue
-		}
-		s, err := readState(filepath.Join(root, entry.Name()))
-		if errors.Is(err, os.ErrNotExist) {
-			continue
-		}
-		if err != nil {
-			errs = append(errs, err)
-			continue
-		}
-		out[entry.Name()] = s
-	}
-	return out, errors.Join(errs...)
-}
-
 // running counts the processes that are alive.
 func (s *state) running() int {
 	n := 0
@@ -108,7 +58,7 @@ func (s *state) abandoned() bool {
 	if s.Owner.Alive() {
 		return false
 	}
-	if !s.Detached || s.Phase != phaseReady {
+	if !s.Detached || s.Phase != cluster.PhaseReady {
 		return true
 	}
 	alive := map[string]bool{}

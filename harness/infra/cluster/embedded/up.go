@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/process"
 )
 
@@ -71,7 +72,7 @@ func create(cfg Config) (_ *Cluster, err error) {
 		c.plan.ports[name] = r.port
 	}
 	c.state = &state{
-		Name: cfg.Name, Phase: phaseCreating, Created: cfg.Clock.Now().UTC(), Owner: owner, Detached: cfg.Detached,
+		Name: cfg.Name, Phase: cluster.PhaseCreating, Created: cfg.Clock.Now().UTC(), Owner: owner, Detached: cfg.Detached,
 		Nodes: cfg.Nodes, Server: c.plan.url(portAPIServer), Kubeconfig: c.layout.kubeconfig(), Ports: c.plan.ports, Labels: cfg.Labels,
 	}
 	if c.creds, err = newCredentials(cfg.Name, cfg.Clock.Now()); err != nil {
@@ -233,7 +234,7 @@ func (c *Cluster) bootSimulation(ctx context.Context) error {
 
 func (c *Cluster) markReady(ctx context.Context) error {
 	c.mu.Lock()
-	c.state.Phase = phaseReady
+	c.state.Phase = cluster.PhaseReady
 	c.state.Versions, c.state.Digests = withPrefix(c.facts, "version/"), withPrefix(c.facts, "digest/")
 	err := c.state.write(c.layout)
 	c.mu.Unlock()

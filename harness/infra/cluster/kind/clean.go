@@ -106,7 +106,7 @@ func removeNetwork(ctx context.Context, e engine, root string) ([]cluster.Remove
 
 // List returns the clusters under root, oldest first.
 func List(ctx context.Context, root string) ([]cluster.Summary, error) {
-	states, err := readStates(root)
+	states, err := cluster.ReadStates[state](root)
 	if len(states) == 0 {
 		return nil, err
 	}
@@ -131,12 +131,7 @@ func List(ctx context.Context, root string) ([]cluster.Summary, error) {
 			Detached: s.Detached, OwnerAlive: s.Owner.Alive(), Running: running[s.Name], Processes: s.Nodes, Labels: s.Labels,
 		})
 	}
-	slices.SortFunc(out, func(a, b cluster.Summary) int {
-		if c := a.Created.Compare(b.Created); c != 0 {
-			return c
-		}
-		return strings.Compare(a.Name, b.Name)
-	})
+	cluster.SortByAge(out)
 	return out, err
 }
 
@@ -161,7 +156,7 @@ func Clean(ctx context.Context, root string, all bool) ([]cluster.RemovedResourc
 	if _, err := os.Stat(root); errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}
-	states, err := readStates(root)
+	states, err := cluster.ReadStates[state](root)
 	errs := []error{err}
 	e, err := findEngine(ctx)
 	if err != nil {
@@ -175,7 +170,7 @@ func Clean(ctx context.Context, root string, all bool) ([]cluster.RemovedResourc
 		keep[name] = !all && !s.abandoned()
 	}
 	for name, s := range states {
-		if !keep[name] && s.Phase == phaseCreating {
+		if !keep[name] && s.Phase == cluster.PhaseCreating {
 			errs = append(errs, awaitCommands(ctx, layoutOf(root, name)))
 		}
 	}
@@ -188,7 +183,7 @@ func Clean(ctx context.Context, root string, all bool) ([]cluster.RemovedResourc
 	errs = append(errs, err)
 	for name, s := range states {
 		if err == nil && !keep[name] {
-			gone, err := removeCluster(ctx, e, root, name, s.Phase == phaseCreating)
+			gone, err := removeCluster(ctx, e, root, name, s.Phase == cluster.PhaseCreating)
 			removed, errs = append(removed, gone...), append(errs, err)
 		}
 	}

@@ -71,7 +71,7 @@ func assertNothingLeft(t *testing.T, e engine, root string) {
 	if err != nil || probes != "" {
 		t.Errorf("left: probes %q, error %v", probes, err)
 	}
-	if states, err := readStates(root); err != nil || len(states) > 0 {
+	if states, err := cluster.ReadStates[state](root); err != nil || len(states) > 0 {
 		t.Errorf("left: clusters %v, error %v", states, err)
 	}
 }
@@ -120,7 +120,7 @@ func TestWorkloadRunsFromLoadedImage(t *testing.T) {
 		t.Errorf("answer %q, %v", answer, err)
 	}
 	list, err := List(t.Context(), cfg.Root)
-	if err != nil || len(list) != 1 || list[0].Running != 2 || list[0].Phase != phaseReady {
+	if err != nil || len(list) != 1 || list[0].Running != 2 || list[0].Phase != cluster.PhaseReady {
 		t.Errorf("list %+v, %v", list, err)
 	}
 	began = time.Now()

@@ -141,7 +141,7 @@ func writeState(t *testing.T, root, name string, alive, detached bool, phase str
 func TestOnlyMarkedNodesAreEverRemoved(t *testing.T) {
 	f := newFakeEngine(t)
 	root := t.TempDir()
-	writeState(t, root, "mine", true, false, phaseReady)
+	writeState(t, root, "mine", true, false, cluster.PhaseReady)
 	f.node("mine-control-plane", "mine", layoutOf(root, "mine").mark())
 	f.node("mine-stranger", "mine", "")                                    // same cluster name, not created by Reckon
 	f.node("mine-elsewhere", "mine", layoutOf(t.TempDir(), "mine").mark()) // another user's
@@ -169,8 +169,8 @@ func TestCleanRemovesAbandonedClusters(t *testing.T) {
 				name            string
 				alive, detached bool
 				phase           string
-			}{{"running", true, false, phaseReady}, {"played", false, true, phaseReady}, {"crashed", false, false, phaseReady},
-				{"half", false, true, phaseCreating}} {
+			}{{"running", true, false, cluster.PhaseReady}, {"played", false, true, cluster.PhaseReady},
+				{"crashed", false, false, cluster.PhaseReady}, {"half", false, true, cluster.PhaseCreating}} {
 				writeState(t, root, c.name, c.alive, c.detached, c.phase)
 				f.node(c.name+"-control-plane", c.name, layoutOf(root, c.name).mark())
 			}
@@ -186,7 +186,7 @@ func TestCleanRemovesAbandonedClusters(t *testing.T) {
 			if !slices.Equal(f.left(), want) {
 				t.Errorf("left %v, want %v", f.left(), want)
 			}
-			states, err := readStates(root)
+			states, err := cluster.ReadStates[state](root)
 			if err != nil || len(states) != len(want)-1 {
 				t.Errorf("%d directories, error %v", len(states), err)
 			}
@@ -199,7 +199,7 @@ func TestCleanRemovesAbandonedClusters(t *testing.T) {
 func TestCleanWaitsForNodeBeingCreated(t *testing.T) {
 	f := newFakeEngine(t)
 	root := t.TempDir()
-	writeState(t, root, "half", false, false, phaseCreating)
+	writeState(t, root, "half", false, false, cluster.PhaseCreating)
 	mark := layoutOf(root, "half").mark()
 	f.write("node", inspected(t, "half-control-plane", "half", mark))
 	f.write("in-the-making", "1\n2\n")
@@ -237,7 +237,7 @@ func TestCleanWithoutAnEngineFailsOnlyIfThereIsSomethingToRemove(t *testing.T) {
 			t.Errorf("%v, %v", removed, err)
 		}
 	}
-	writeState(t, root, "crashed", false, false, phaseReady)
+	writeState(t, root, "crashed", false, false, cluster.PhaseReady)
 	if _, err := Clean(t.Context(), root, false); !errors.Is(err, ErrNoEngine) {
 		t.Errorf("error %v, want %v", err, ErrNoEngine)
 	}
@@ -260,10 +260,10 @@ func TestDuplicateNameIsRejected(t *testing.T) {
 	if len(f.left()) != 1 {
 		t.Error("the stranger's node is gone")
 	}
-	if states, _ := readStates(root); len(states) != 0 {
+	if states, _ := cluster.ReadStates[state](root); len(states) != 0 {
 		t.Errorf("left behind: %v", states)
 	}
-	writeState(t, root, "ours", true, false, phaseReady)
+	writeState(t, root, "ours", true, false, cluster.PhaseReady)
 	if err := (&state{Name: "ours"}).createDir(root); !errors.Is(err, ErrNameTaken) {
 		t.Errorf("error %v, want %v", err, ErrNameTaken)
 	}
@@ -507,7 +507,7 @@ func TestFailedRemovalIsRetriedOnce(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := newFakeEngine(t)
 			root := t.TempDir()
-			writeState(t, root, "mine", true, false, phaseReady)
+			writeState(t, root, "mine", true, false, cluster.PhaseReady)
 			f.node("mine-control-plane", "mine", layoutOf(root, "mine").mark())
 			f.write(c.file, c.text)
 			cfg, err := Config{Root: root, Options: cluster.Options{Name: "mine"}}.complete()

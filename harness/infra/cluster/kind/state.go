@@ -21,7 +21,7 @@ import (
 //	<root>/.logs/<name>/         logs of a cluster that failed to start
 type layout struct{ dir string }
 
-func (l layout) state() string      { return filepath.Join(l.dir, "cluster.json") }
+func (l layout) state() string      { return filepath.Join(l.dir, cluster.StateFile) }
 func (l layout) kubeconfig() string { return filepath.Join(l.dir, "kubeconfig") }
 func (l layout) mark() string       { return filepath.Join(l.dir, "mark") }
 
@@ -39,12 +39,6 @@ func markedName(root, mark string) (string, bool) {
 	return name, ok && cluster.CheckName(name) == nil
 }
 
-// Phases of a cluster.
-const (
-	phaseCreating = "creating"
-	phaseReady    = "ready"
-)
-
 // state is the content of cluster.json. Other processes use it to list and clean up the cluster.
 type state struct {
 	Name       string            `json:"name"`
@@ -61,7 +55,7 @@ type state struct {
 
 // abandoned reports whether the owner exited without removing or detaching the cluster.
 func (s *state) abandoned() bool {
-	return !s.Owner.Alive() && (!s.Detached || s.Phase != phaseReady)
+	return !s.Owner.Alive() && (!s.Detached || s.Phase != cluster.PhaseReady)
 }
 
 // write atomically replaces the state file.
@@ -74,38 +68,6 @@ func (s *state) write(l layout) error {
 		return err
 	}
 	return os.Rename(l.state()+".next", l.state())
-}
-
-// readStates reads the state of every cluster under root.
-func readStates(root string) (map[string]*state, error) {
-	entries, err := os.ReadDir(root)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	out := map[string]*state{}
-	var errs []error
-	for _, e := range entries {
-		if !e.IsDir() || cluster.CheckName(e.Name()) != nil {
-			continue
-		}
-		raw, err := os.ReadFile(layoutOf(root, e.Name()).state())
-		if errors.Is(err, os.ErrNotExist) {
-			continue
-		}
-		s := &state{}
-		if err == nil {
-			err = json.Unmarshal(raw, s)
-		}
-		if err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", layoutOf(root, e.Name()).state(), err))
-			continue
-		}
-		out[e.Name()] = s
-	}
-	return out, errors.Join(errs...)
 }
 
 // createDir atomically creates the cluster's directory, or returns ErrNameTaken.

@@ -16,6 +16,7 @@ import (
 	kindexec "sigs.k8s.io/kind/pkg/exec"
 
 	"reckon.dev/reckon/harness/infra/clientset"
+	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/process"
 )
 
@@ -86,7 +87,7 @@ func create(ctx context.Context, cfg Config, e engine, image resolvedImage, h ho
 	c := &Cluster{
 		cfg: cfg, engine: e, image: image, host: h, layout: layoutOf(cfg.Root, cfg.Name), done: make(chan struct{}),
 		state: &state{
-			Name: cfg.Name, Phase: phaseCreating, Created: cfg.Clock.Now().UTC(), Owner: owner, Detached: cfg.Detached,
+			Name: cfg.Name, Phase: cluster.PhaseCreating, Created: cfg.Clock.Now().UTC(), Owner: owner, Detached: cfg.Detached,
 			Nodes: cfg.Nodes, Image: image.ref, Kubeconfig: layoutOf(cfg.Root, cfg.Name).kubeconfig(), Labels: cfg.Labels,
 		},
 	}
@@ -134,7 +135,7 @@ func (c *Cluster) boot(ctx context.Context) error {
 	if err := c.collectMetadata(ctx); err != nil {
 		return err
 	}
-	c.state.Phase, c.state.Server = phaseReady, c.rest.Host
+	c.state.Phase, c.state.Server = cluster.PhaseReady, c.rest.Host
 	if err := c.state.write(c.layout); err != nil {
 		return err
 	}

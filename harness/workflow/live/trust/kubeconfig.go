@@ -121,13 +121,7 @@ func (f *kubeContext) rest() (*rest.Config, error) {
 const FieldManager = "reckon"
 
 // firstNames joins up to ten names for an error message.
-func firstNames(names []string) string {
-	const limit = 10
-	if len(names) > limit {
-		return strings.Join(names[:limit], ", ") + fmt.Sprintf(" and %d more", len(names)-limit)
-	}
-	return cmp.Or(strings.Join(names, ", "), "none")
-}
+func firstNames(names []string) string { return cmp.Or(suggest.List(names, 10), "none") }
 
 // systemRoots is the fingerprint of a cluster that uses the system's root certificates.
 const systemRoots = "system-roots"
