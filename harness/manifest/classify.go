@@ -166,18 +166,3 @@ func (f *Set) resolveReferences() {
 
 // targetKind returns the kind that an autoscaler scales.
 func targetKind(o Object) string { return StringAt(o.Object, "spec", "scaleTargetRef", "kind") }
-
-// Namespaces returns the sorted namespaces of all loaded objects.
-func (f *Set) Namespaces() []string {
-	var out []string
-	for _, o := range slices.Concat(f.Dependencies, f.Rollouts) {
-		if o.GetNamespace() != "" {
-			out = append(out, o.GetNamespace())
-		}
-		if o.GetKind() == "Namespace" {
-			out = append(out, o.GetName())
-		}
-	}
-	slices.SortFunc(out, strings.Compare)
-	return slices.Compact(out)
-}

@@ -90,9 +90,6 @@ func TestDocumentsAreRead(t *testing.T) {
 	if len(f.Problems)+len(f.Unknown)+len(f.LeftOut) > 0 || !strings.HasPrefix(f.Digest, "sha256:") {
 		t.Errorf("%+v", f)
 	}
-	if got := f.Namespaces(); !slices.Equal(got, []string{"drill", "shop"}) {
-		t.Errorf("namespaces %q", got)
-	}
 }
 
 func TestWhatIsNotLoadedIsListedWithItsLine(t *testing.T) {

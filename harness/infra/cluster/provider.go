@@ -5,8 +5,6 @@ package cluster
 import (
 	"context"
 	"errors"
-	"maps"
-	"slices"
 	"time"
 
 	"k8s.io/client-go/rest"
@@ -47,8 +45,6 @@ type Options struct {
 type Provider interface {
 	// Name returns the provider's name as written in drills.
 	Name() string
-	// Fidelity returns one line for reports that states what is real and what is simulated.
-	Fidelity() string
 	// Capabilities returns the capabilities of the provider's clusters.
 	Capabilities() Capabilities
 	// Up creates a cluster and waits until it is ready. If it fails or ctx ends, it removes
@@ -74,7 +70,7 @@ type Cluster interface {
 	Name() string
 	// Provider returns the provider's name.
 	Provider() string
-	// Fidelity returns the same line as Provider.Fidelity.
+	// Fidelity returns one line for reports that states what is real and what is simulated.
 	Fidelity() string
 	// RESTConfig returns a new client configuration with administrator permissions.
 	RESTConfig() *rest.Config
@@ -133,9 +129,6 @@ type LogCollector interface {
 
 // Metadata describes a cluster: provider, versions, digests and sizes. Its keys are stable.
 type Metadata map[string]string
-
-// SortedKeys returns the keys in order.
-func (f Metadata) SortedKeys() []string { return slices.Sorted(maps.Keys(f)) }
 
 // Summary describes one cluster in the result of Provider.List.
 type Summary struct {

@@ -21,7 +21,6 @@ type Process struct {
 	spec     Spec
 	cmd      *exec.Cmd
 	identity Identity
-	started  time.Time
 	log      *logSink
 	sup      *Supervisor
 
@@ -107,7 +106,7 @@ func (s *Supervisor) launch(spec Spec) (*Process, error) {
 	if spec.HighPriority {
 		prefer(cmd.Process.Pid)
 	}
-	p := &Process{spec: spec, cmd: cmd, log: sink, sup: s, started: s.opts.Clock.Now(), done: make(chan struct{})}
+	p := &Process{spec: spec, cmd: cmd, log: sink, sup: s, done: make(chan struct{})}
 	sink.started()
 	// The PID cannot be reused before wait reaps the child, so this identifies the right process
 	// even if it has exited.
@@ -161,9 +160,6 @@ func (p *Process) Path() string { return p.spec.Path }
 
 // LogPath returns the path of the child's log file.
 func (p *Process) LogPath() string { return p.spec.LogPath }
-
-// Started returns the child's start time.
-func (p *Process) Started() time.Time { return p.started }
 
 // Done returns a channel that is closed when the child has exited and its log is complete.
 func (p *Process) Done() <-chan struct{} { return p.done }

@@ -5,41 +5,6 @@ import (
 	"time"
 )
 
-// Status is the part of a Deployment's status that its progress is estimated from.
-type Status struct {
-	Replicas, Updated, Ready, Available int
-}
-
-// StatusOf returns the status that a reconcile writes, treating available pods as ready.
-// sync.go:493 (v1.37.2), :495 (v1.34.2)
-func StatusOf(v View) Status {
-	var s Status
-	for i, r := range v.Sets {
-		s.Replicas += r.Pods
-		s.Available += r.Available
-		if i == v.New {
-			s.Updated = r.Pods
-		}
-	}
-	s.Ready = s.Available
-	return s
-}
-
-// Progressed reports whether a status change restarts the progress deadline: more updated, ready or
-// available pods, or fewer old ones. A pod that fails and recovers counts each time, so a flapping
-// version may never time out. util/deployment_util.go:752 (v1.37.2), :755 (v1.34.2)
-func Progressed(before, after Status) bool {
-	return after.Updated > before.Updated ||
-		after.Replicas-after.Updated < before.Replicas-before.Updated ||
-		after.Ready > before.Ready || after.Available > before.Available
-}
-
-// Complete reports whether a rollout has finished. The status must belong to the current
-// generation. util/deployment_util.go:741 (v1.37.2), :744 (v1.34.2)
-func Complete(replicas int, s Status) bool {
-	return s.Updated == replicas && s.Replicas == replicas && s.Available == replicas
-}
-
 // Bounds holds the earliest and latest delay between a cause and its effect. By excludes processing
 // latency.
 type Bounds struct{ NotBefore, By time.Duration }

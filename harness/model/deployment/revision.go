@@ -155,13 +155,6 @@ func (h *History) UndoTo(n int) error {
 	return nil
 }
 
-// CanRollback returns the error that UndoTo(n) would return, without changing the history.
-func (h *History) CanRollback(n int) error {
-	trial := *h
-	trial.sets = slices.Clone(h.sets)
-	return trial.UndoTo(n)
-}
-
 // target returns the revision that undo selects.
 // k8s.io/kubectl/pkg/polymorphichelpers/rollback.go:212 (v0.37.2)
 func (h *History) target(n int) (Revision, error) {

@@ -129,13 +129,3 @@ func (b Budget) Sync(before Status, pods []Pod, scales Scales, now time.Duration
 	}
 	return after
 }
-
-// Bounds holds the earliest and latest time of an event.
-type Bounds struct{ Earliest, Latest time.Duration }
-
-// DeadlineBounds returns when disruptionsAllowed recovers after a granted eviction that did not
-// delete its pod. The API server truncates the eviction time, so that can be a second early. slack
-// is the time allowed for the controller to sync again. eviction.go:489, disruption.go:762
-func DeadlineBounds(granted, slack time.Duration) Bounds {
-	return Bounds{granted + DeletionTimeout - time.Second, granted + DeletionTimeout + slack}
-}

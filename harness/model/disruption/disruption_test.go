@@ -48,11 +48,11 @@ func TestLostAllowanceComesBackAfterTwoMinutes(t *testing.T) {
 	_, status = newest.Evict(disruption.Request{
 		Pod: pods[0], PDBs: []disruption.MatchingPDB{{Budget: budget, Status: status}}, OtherUID: true,
 	})
-	bounds := disruption.DeadlineBounds(0, time.Second)
 	for _, c := range []struct {
 		at   time.Duration
 		want int
-	}{{0, 0}, {bounds.Earliest - 1, 0}, {2*time.Minute - 1, 0}, {2 * time.Minute, 1}, {bounds.Latest, 1}} {
+	}{{0, 0}, {disruption.DeletionTimeout - time.Second - 1, 0}, {2*time.Minute - 1, 0}, {2 * time.Minute, 1},
+		{disruption.DeletionTimeout + time.Second, 1}} {
 		if got := budget.Sync(status, pods, nil, c.at).DisruptionsAllowed; got != c.want {
 			t.Errorf("after %s %d are allowed, want %d", c.at, got, c.want)
 		}

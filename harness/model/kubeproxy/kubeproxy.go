@@ -18,11 +18,6 @@ import (
 // Component is the name of kube-proxy's log in recordings.
 const Component = "kube-proxy"
 
-// MinSyncPeriod is the minimum time from the end of one sync to the start of the next. It is the
-// default of both kube-proxy and kind (pkg/proxy/apis/config/v1alpha1/defaults.go:66, v1.37.2;
-// pkg/cluster/internal/kubeadm/config.go:309, kind v0.33.0).
-const MinSyncPeriod = time.Second
-
 // Endpoint is a pod's entry in an EndpointSlice.
 type Endpoint struct {
 	Pod                         string

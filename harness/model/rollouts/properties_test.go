@@ -208,8 +208,8 @@ func TestWindowTakesTheLastSetWeight(t *testing.T) {
 			t.Fatal(trace.Invalid)
 		}
 		weight, available, _ := trace.MaxWeightWhile("v1", spec.Replicas)
-		if weight != spec.LastWeight() || weight > 0 && available != 1 {
-			t.Fatalf("max weight %d at %d, last setWeight %d:\n%s", weight, available, spec.LastWeight(), trace)
+		if weight != lastWeight(spec) || weight > 0 && available != 1 {
+			t.Fatalf("max weight %d at %d, last setWeight %d:\n%s", weight, available, lastWeight(spec), trace)
 		}
 		if reason, _ := trace.Completed(); reason != "Rollback within window" {
 			t.Fatalf("completed: %q\n%s", reason, trace)
@@ -273,4 +273,14 @@ func TestEveryRuleIsRead(t *testing.T) {
 	if got := Group17.Basis(RuleStableGuard).Line; got != 0 {
 		t.Errorf("1.7 has a stable guard at line %d", got)
 	}
+}
+
+// lastWeight returns the value of the last setWeight step, 0 if there is none.
+func lastWeight(s Spec) int {
+	for i := len(s.Steps) - 1; i >= 0; i-- {
+		if w := s.Steps[i].SetWeight; w != nil {
+			return *w
+		}
+	}
+	return 0
 }

@@ -212,16 +212,6 @@ func (s Spec) abortDelay() (seconds int, never, set bool) {
 	}
 }
 
-// LastWeight is the value of the last setWeight step, 0 if there is none.
-func (s Spec) LastWeight() int {
-	for i := len(s.Steps) - 1; i >= 0; i-- {
-		if w := s.Steps[i].SetWeight; w != nil {
-			return *w
-		}
-	}
-	return 0
-}
-
 // StepsString formats the steps in the syntax of the *.test corpus files.
 func (s Spec) StepsString() string {
 	if len(s.Steps) == 0 {

@@ -14,21 +14,14 @@ package rollouts
 type Decision struct {
 	Branch        string
 	DesiredWeight int
-	Basis         Basis
 	// Panics is set where the controller divides by zero replicas.
 	Panics bool
 }
 
-// Decide chooses the canary weight as reconcileTrafficRouting does. rollout/trafficrouting.go:156
-// (v1.8.2)
-func (r Rules) Decide(v View) Decision {
-	d := r.decide(v)
-	d.Basis = r.Group.Basis(ruleOf(d.Branch))
-	return d
-}
-
 func ruleOf(branch string) Rule { return Rule("branch" + branch) }
 
+// decide chooses the canary weight as reconcileTrafficRouting does. rollout/trafficrouting.go:156
+// (v1.8.2)
 func (r Rules) decide(v View) Decision {
 	switch {
 	case v.rollingBackToStable():

@@ -101,31 +101,6 @@ type Replica struct {
 // Ended reports whether the replica was gone at the end of the recording.
 func (r *Replica) Ended() bool { return r.gone }
 
-// Lifetimes returns the sorted ages of the connections that ended in the interval for one of the
-// given reasons.
-func (f *ConnectionHistory) Lifetimes(in Interval, because ...EndReason) []time.Duration {
-	var out []time.Duration
-	for i := range f.Connections {
-		if c := &f.Connections[i]; in.Contains(c.To) && slices.Contains(because, c.EndReason) {
-			out = append(out, c.Age())
-		}
-	}
-	slices.Sort(out)
-	return out
-}
-
-// DisconnectedTime returns how long each proxy had no connection during the interval. Proxies that
-// stayed connected are omitted.
-func (f *ConnectionHistory) DisconnectedTime(in Interval) map[string]time.Duration {
-	out := map[string]time.Duration{}
-	for _, a := range f.Disconnections {
-		if d := min(a.To, in.To) - max(a.From, in.From); d > 0 {
-			out[a.Proxy] += d
-		}
-	}
-	return out
-}
-
 // AgeColumn is a histogram of connection ages at one instant.
 type AgeColumn struct {
 	At time.Duration

@@ -31,8 +31,6 @@ type MeshState struct {
 	Proxies, Open int
 	// Last counts the events in the series' window.
 	Last ConnectionCounts
-	// Span is the length of that window, or 0 if it covers all events so far.
-	Span time.Duration
 
 	connections map[string]int // by replica, without zeros
 	ready, hung map[string]bool
@@ -53,10 +51,6 @@ func (e *ConnectionCounts) add(kind recording.ConnectionEvent, times int) {
 		e.Rejects += times
 	}
 }
-
-// Connections returns the number of open connections to a replica. The empty name stands for
-// replicas that did not identify themselves.
-func (s *MeshState) Connections(replica string) int { return s.connections[replica] }
 
 // Ready returns the number of Ready replicas.
 func (s *MeshState) Ready() int { return len(s.ready) }
@@ -175,7 +169,7 @@ type windowKey struct{ over, every time.Duration }
 
 func (b *builder) walk(way windowKey, readers []int, changes []change) {
 	w := walker{builder: b, readers: readers, holes: make([]*Point, len(readers))}
-	w.state = MeshState{Span: max(way.over, way.every), connections: map[string]int{}, ready: map[string]bool{}, hung: map[string]bool{}}
+	w.state = MeshState{connections: map[string]int{}, ready: map[string]bool{}, hung: map[string]bool{}}
 	if way.every > 0 {
 		w.intervals(way.every, changes)
 	} else {

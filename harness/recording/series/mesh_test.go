@@ -171,10 +171,6 @@ func TestConnectionsAndDisconnections(t *testing.T) {
 	if diff := cmp.Diff(want, set.Mesh.Connections); diff != "" {
 		t.Error(diff)
 	}
-	without := map[string]time.Duration{"a": 2 * s, "b": 4 * s, "c": 5 * s, "e": 7 * s}
-	if diff := cmp.Diff(without, set.Mesh.DisconnectedTime(series.Interval{From: 2 * s, To: 10 * s})); diff != "" {
-		t.Error(diff)
-	}
 	var rejects, over int
 	for _, a := range set.Mesh.Disconnections {
 		rejects += a.Rejects
@@ -184,11 +180,6 @@ func TestConnectionsAndDisconnections(t *testing.T) {
 	}
 	if rejects != 3 || over != 6 {
 		t.Errorf("%d refusals and %d absences over, want 3 and 6: %+v", rejects, over, set.Mesh.Disconnections)
-	}
-	all := series.Interval{To: 10 * s}
-	if got := fmt.Sprint(set.Mesh.Lifetimes(all, series.AfterGoAway, series.Lost),
-		set.Mesh.Lifetimes(all, series.ClosedByProxy)); got != "[3s 3s] [4s]" {
-		t.Errorf("lifetimes %s", got)
 	}
 	ages := set.Mesh.Ages(series.Interval{From: 2 * s, To: 8 * s}, 3*s, 2*s)
 	if diff := cmp.Diff([]series.AgeColumn{{2 * s, []int{4, 0, 0, 0}}, {5 * s, []int{0, 0, 1, 0}}, {8 * s, []int{1, 1, 0, 1}}},

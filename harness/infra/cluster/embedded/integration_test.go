@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"io/fs"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -86,7 +87,7 @@ func TestCluster(t *testing.T) {
 }
 
 func checkMetadata(t *testing.T, c *Cluster) {
-	for _, key := range c.Metadata().SortedKeys() {
+	for _, key := range slices.Sorted(maps.Keys(c.Metadata())) {
 		t.Logf("%s = %s", key, c.Metadata()[key])
 	}
 	for _, component := range componentNames() {

@@ -17,9 +17,6 @@ type Provider struct {
 // Name returns "embedded".
 func (p *Provider) Name() string { return providerName }
 
-// Fidelity returns one line for reports that states what is real and what is simulated.
-func (p *Provider) Fidelity() string { return fidelity }
-
 // Capabilities returns the capabilities of embedded clusters.
 func (p *Provider) Capabilities() cluster.Capabilities { return cluster.CapabilitiesOf(providerName) }
 

@@ -20,9 +20,6 @@ type Provider struct {
 // Name returns "kind".
 func (p *Provider) Name() string { return providerName }
 
-// Fidelity returns one line for reports that states what is real and what is simulated.
-func (p *Provider) Fidelity() string { return fidelity }
-
 // Capabilities returns the capabilities of kind clusters.
 func (p *Provider) Capabilities() cluster.Capabilities { return cluster.CapabilitiesOf(providerName) }
 

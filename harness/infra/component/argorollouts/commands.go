@@ -7,7 +7,6 @@ import (
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	"golang.org/x/mod/semver"
-	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -116,21 +115,6 @@ func (c Commands) promote(ctx context.Context, ro *v1alpha1.Rollout, status map[
 	}
 	if unpause {
 		return c.unpause(ctx, ro)
-	}
-	return nil
-}
-
-// Undo sends `kubectl argo rollouts undo`: a JSON patch that replaces the pod
-// template by that of the ReplicaSet, without the hash label.
-func (c Commands) Undo(ctx context.Context, ro *v1alpha1.Rollout, to *appsv1.ReplicaSet) error {
-	template := to.Spec.Template.DeepCopy()
-	delete(template.Labels, v1alpha1.DefaultRolloutUniqueLabelKey)
-	body, err := json.Marshal([]map[string]any{{"op": "replace", "path": "/spec/template", "value": template}})
-	if err != nil {
-		return err
-	}
-	if err := c.Client.Patch(ctx, ro.DeepCopy(), client.RawPatch(types.JSONPatchType, body)); err != nil {
-		return fmt.Errorf("undoing rollout %s: %w", ro.Name, err)
 	}
 	return nil
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
@@ -187,22 +186,4 @@ func (d *DeployedController) StopWatching() {
 	if d.watch != nil {
 		d.watch.Stop()
 	}
-}
-
-// Remove removes the controller and returns when its pod is gone. Namespaces and
-// CRDs stay.
-func (d *DeployedController) Remove(ctx context.Context) error {
-	d.StopWatching()
-	if err := d.Client.Delete(ctx, d.objects...); err != nil {
-		return err
-	}
-	if err := d.Client.AwaitNoPods(ctx, d.config.Namespace, "app.kubernetes.io/name="+deployment); err != nil {
-		return fmt.Errorf("removing the Argo Rollouts controller: %w", err)
-	}
-	// Delete the Lease so that the next controller does not wait for it to expire.
-	err := d.Client.Kube.CoordinationV1().Leases(d.config.Namespace).Delete(ctx, LeaseName, metav1.DeleteOptions{})
-	if err != nil && !apierrors.IsNotFound(err) {
-		return fmt.Errorf("deleting lease %s: %w", LeaseName, err)
-	}
-	return nil
 }

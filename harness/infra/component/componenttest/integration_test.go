@@ -19,7 +19,6 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"helm.sh/helm/v4/pkg/release/common"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -75,14 +74,6 @@ func TestComponentsInACluster(t *testing.T) {
 	t.Run("errors say why", func(t *testing.T) { checkErrorMessages(t, config) })
 	t.Run("istiod is upgraded in place", func(t *testing.T) { upgrade(t, mesh, istiod) })
 	t.Run("the controller is replaced in place", func(t *testing.T) { replace(t, c, controller) })
-	t.Run("nothing is left", func(t *testing.T) {
-		if err := mesh.Uninstall(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		if pods, err := mesh.Pods(t.Context()); err != nil || len(pods) > 0 {
-			t.Errorf("pods %v, %v", pods, err)
-		}
-	})
 }
 
 func get(t *testing.T, e incluster.Endpoint) string {
@@ -472,13 +463,7 @@ func replace(t *testing.T, c *kind.Cluster, controller *argorollouts.DeployedCon
 	update(t, next.Client, "3")
 	awaitHealthy(t, next.Client, 3)
 	crash(t, next)
-	if err := next.Remove(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := next.Client.Kube.CoreV1().Pods(next.Log.Namespace).Get(t.Context(), next.Pod,
-		metav1.GetOptions{}); !apierrors.IsNotFound(err) {
-		t.Errorf("pod %s: %v", next.Pod, err)
-	}
+	next.StopWatching()
 }
 
 // crash deletes the controller's pod without notifying the DeployedController.

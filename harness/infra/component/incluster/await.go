@@ -59,22 +59,6 @@ func (c *Client) NodeOf(ctx context.Context, pod *corev1.Pod) (string, error) {
 	}
 }
 
-// AwaitNoPods waits until no pod matches selector.
-func (c *Client) AwaitNoPods(ctx context.Context, namespace, selector string) error {
-	for {
-		list, err := c.Kube.CoreV1().Pods(namespace).List(ctx, metav1.ListOptions{LabelSelector: selector})
-		if err == nil && len(list.Items) == 0 {
-			return nil
-		}
-		if cause := sleep(ctx, pollInterval); cause != nil {
-			if err != nil {
-				return fmt.Errorf("%w: %w", cause, err)
-			}
-			return fmt.Errorf("%w: %d pods of %s are still in namespace %s", cause, len(list.Items), selector, namespace)
-		}
-	}
-}
-
 // deploymentView holds a Deployment and the non-terminating pods of its latest revision, sorted by
 // name.
 type deploymentView struct {

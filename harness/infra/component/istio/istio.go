@@ -26,12 +26,10 @@ const User = "1337"
 // Namespace is Istio's default namespace.
 const Namespace = "istio-system"
 
-// Ports of istiod: xDS without TLS, metrics, and readiness
-// (templates/deployment.yaml, 1.31).
+// Ports of istiod: xDS without TLS, and metrics (templates/deployment.yaml, 1.31).
 const (
 	XDSPort     = 15010
 	MetricsPort = 15014
-	HTTPPort    = 8080
 )
 
 // deployment is the name of istiod's Deployment and Service in the chart.
@@ -198,18 +196,6 @@ func (i *Istio) await(ctx context.Context, charts charts) error {
 	}
 	_, err := i.Client.AwaitDeployment(ctx, i.config.Namespace, deployment)
 	return err
-}
-
-// Uninstall removes istiod and base and waits until istiod's pods are gone. The CRDs, custom
-// resources and namespace stay. A missing installation is not an error.
-func (i *Istio) Uninstall(ctx context.Context) error {
-	if err := i.remove(ctx); err != nil {
-		return err
-	}
-	if err := i.Client.AwaitNoPods(ctx, i.config.Namespace, Selector); err != nil {
-		return fmt.Errorf("uninstalling Istio: %w", err)
-	}
-	return nil
 }
 
 // remove removes the releases.

@@ -46,9 +46,6 @@ func (f ProxyPool) EvenThreshold() float64 { return f.BaselineCoV() + 2*f.Baseli
 // balanced pool. It is 1 if imbalance is impossible.
 func (f ProxyPool) MaxOverMean() float64 { return 1 + largestOf(f.Replicas)*f.BaselineCoV() }
 
-// MinOverMean is like MaxOverMean for the least busy replica. It is at least 0.
-func (f ProxyPool) MinOverMean() float64 { return max(0, 1-largestOf(f.Replicas)*f.BaselineCoV()) }
-
 // EffectiveReplicas returns how many of k replicas effectively carry the load at the given CoV.
 func EffectiveReplicas(k int, cov float64) float64 { return float64(max(k, 0)) / (1 + cov*cov) }
 

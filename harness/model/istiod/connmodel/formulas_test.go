@@ -19,28 +19,26 @@ func waiting(age time.Duration) Lifetime { return Lifetime{age, WaitsForCut} }
 
 func TestSteadyState(t *testing.T) {
 	for _, c := range []struct {
-		n, k                          int
-		age                           float64 // minutes
-		rate, floor, spread, most, mn float64
+		n, k                      int
+		age                       float64 // minutes
+		rate, floor, spread, most float64
 	}{
-		{3600, 24, 30, 1.99, 0.080, 0.012, 1.16, 0.84},
-		{3600, 24, 15, 3.95, 0.080, 0.012, 1.16, 0.84},
-		{862, 24, 15, 0.95, 0.163, 0.025, 1.34, 0.69},
-		{862, 5, 15, 0.95, 0.068, 0.023, 1.09, 0.91},
-		{2908, 34, 15, 3.19, 0.1065, 0.013, 1.23, 0.78},
-		{400, 8, 1, 5.63, 0.132, 0.035, 1.21, 0.80},
-		{300, 6, 1, 4.23, 0.129, 0.041, 1.16, 0.84},
-		{2950, 34, 15, 3.24, 0.1058, 0.013, 1.22, 0.78},
-		{2900, 34, 30, 1.60, 0.1067, 0.013, 1.22, 0.78},
+		{3600, 24, 30, 1.99, 0.080, 0.012, 1.16},
+		{3600, 24, 15, 3.95, 0.080, 0.012, 1.16},
+		{862, 24, 15, 0.95, 0.163, 0.025, 1.34},
+		{862, 5, 15, 0.95, 0.068, 0.023, 1.09},
+		{2908, 34, 15, 3.19, 0.1065, 0.013, 1.23},
+		{400, 8, 1, 5.63, 0.132, 0.035, 1.21},
+		{300, 6, 1, 4.23, 0.129, 0.041, 1.16},
+		{2950, 34, 15, 3.24, 0.1058, 0.013, 1.22},
+		{2900, 34, 30, 1.60, 0.1067, 0.013, 1.22},
 	} {
 		f := ProxyPool{c.n, c.k, waiting(minute(c.age))}
 		near(t, "rate", f.ReconnectRate(), c.rate, 0.006)
 		near(t, "floor", f.BaselineCoV(), c.floor, 0.0006)
 		near(t, "spread", f.BaselineCoVStdDev(), c.spread, 0.0012)
-		// The expected maximum and minimum were simulated; the tolerance covers the normal
-		// approximation's error.
+		// The expected maximum was simulated; the tolerance covers the normal approximation's error.
 		near(t, "max/mean", f.MaxOverMean(), c.most, 0.025)
-		near(t, "min/mean", f.MinOverMean(), c.mn, 0.025)
 	}
 	near(t, "even below, 8x400", ProxyPool{400, 8, Lifetime{}}.EvenThreshold(), 0.203, 0.0005)
 	near(t, "even below, 24x862", ProxyPool{862, 24, Lifetime{}}.EvenThreshold(), 0.212, 0.0005)
@@ -57,8 +55,8 @@ func TestDegeneratePoolsHaveDefinedResults(t *testing.T) {
 				t.Errorf("%+v: %g, want 0", f, v)
 			}
 		}
-		if f.MaxOverMean() != 1 || f.MinOverMean() != 1 {
-			t.Errorf("%+v: max/mean %g, min/mean %g, want 1", f, f.MaxOverMean(), f.MinOverMean())
+		if f.MaxOverMean() != 1 {
+			t.Errorf("%+v: max/mean %g, want 1", f, f.MaxOverMean())
 		}
 	}
 	for _, counts := range [][]int{nil, {0, 0}} {
@@ -79,9 +77,6 @@ func TestLifetimes(t *testing.T) {
 	if l.Mean() != 71*time.Second || l.Shortest() != 65*time.Second || l.Longest() != 77*time.Second {
 		t.Errorf("life of %v, %v to %v", l.Mean(), l.Shortest(), l.Longest())
 	}
-	if l.Life(0) != l.Shortest() || l.Life(1) != l.Longest() {
-		t.Errorf("draws from %v to %v", l.Life(0), l.Life(1))
-	}
 	near(t, "harmonic at 15 min", waiting(minute(15)).Harmonic(), 0.937, 0.0005)
 	near(t, "harmonic at 60 s", l.Harmonic(), 0.954, 0.0005)
 	half, _ := waiting(minute(15)).HalfLife()
@@ -99,7 +94,7 @@ func TestLifetimes(t *testing.T) {
 
 func TestAnEndlessLifeMovesNothing(t *testing.T) {
 	l := Lifetime{Grace: WaitsForCut}
-	if l.Mean() != 0 || l.Shortest() != 0 || l.Longest() != 0 || l.Life(1) != 0 || l.Residual(0.5) != 0 {
+	if l.Mean() != 0 || l.Shortest() != 0 || l.Longest() != 0 || l.Residual(0.5) != 0 {
 		t.Error("an endless life has a length")
 	}
 	for _, at := range []time.Duration{0, time.Hour, 1000 * time.Hour} {
@@ -114,9 +109,6 @@ func TestAnEndlessLifeMovesNothing(t *testing.T) {
 	if _, ok := s.RebalanceTime(); ok {
 		t.Error("a scale-out that ends")
 	}
-	if _, ok := s.EvenAt(); ok {
-		t.Error("a scale-out that gets even")
-	}
 	near(t, "CoV after a day", s.CoV(24*time.Hour), s.CoV(0), 0)
 	m := MassLoss{Connections: 400, Replicas: 8, Lost: 6, Replacements: 6, Lifetime: l}
 	if _, ok := m.DeadTime(); ok || m.WaveRate() != 0 || m.DeadRate() != 0 {
@@ -130,20 +122,15 @@ func TestScaleOut(t *testing.T) {
 	for _, c := range []struct{ minutes, percent float64 }{{0, 65.4}, {3, 52.9}, {6, 40.5}, {9, 28.4}, {12, 17.2}, {15, 10.8}} {
 		near(t, "24 to 34, percent", 100*s.CoV(minute(c.minutes)), c.percent, 0.06)
 	}
-	for _, c := range []struct{ age, minutes, even float64 }{{15, 16.7, 13.1}, {30, 33.2, 26.2}} {
+	for _, c := range []struct{ age, minutes float64 }{{15, 16.7}, {30, 33.2}} {
 		s.Lifetime = waiting(minute(c.age))
 		end, ok := s.RebalanceTime()
 		near(t, "hard end, minutes", end.Minutes(), c.minutes, 0.05)
-		even, evens := s.EvenAt()
-		near(t, "even, minutes", even.Minutes(), c.even, 0.5)
-		if !ok || !evens {
+		if !ok {
 			t.Error("no end")
 		}
 	}
 	s = ScaleOut{Connections: 300, From: 3, To: 6, Lifetime: waiting(time.Minute)}
-	near(t, "old replica at 0", s.OldOverMean(0), 2, 0)
-	near(t, "old replica after the end", s.OldOverMean(77*time.Second), 1, 0)
-	near(t, "new replica after the end", s.NewMean(77*time.Second), 50, 0)
 	near(t, "moved by A+g", 1-s.Unmoved(71*time.Second), 0.979, 0.001)
 	grown := ScaleOut{Connections: 1029, Joining: 1879, From: 24, To: 34, Lifetime: waiting(minute(15))}
 	near(t, "CoV of growth", grown.CoV(0), 0.25, 0.003)
@@ -172,9 +159,6 @@ func TestMassLoss(t *testing.T) {
 	// Simulated, 60 runs, standard deviation 2 to 6.
 	for _, c := range []struct{ t, percent float64 }{{5, 5}, {16, 173}, {45, 154}, {60, 145}} {
 		near(t, "6 of 8, percent", 100*d3.CoV(at(c.t)), c.percent, 2)
-	}
-	if d3.CoV(60*time.Second) < d3.Plateau(60*time.Second) {
-		t.Error("the floor makes the plateau lower")
 	}
 	near(t, "orphans", d3.Orphans(), 300, 0)
 	near(t, "connections moved by 19 of 24 one by one", func() float64 { _, n := m.Reconnects(); return n }(), 864*1.4926, 1)
@@ -247,4 +231,15 @@ func TestGaugeIncreases(t *testing.T) {
 	for _, v := range []float64{GaugeIncreases(0, 3, 1), GaugeIncreases(1, 0, 1), GaugeIncreases(1, 3, 0)} {
 		near(t, "nothing to count", v, 0, 0)
 	}
+}
+
+// Residual returns, at quantile u, the remaining lifetime of a connection observed at a random
+// time. Long-lived connections are more likely to be observed. It is the inverse of 1-Unmoved, and
+// 0 for an unlimited lifetime.
+func (l Lifetime) Residual(u float64) time.Duration {
+	if l.IsUnlimited() {
+		return 0
+	}
+	c := l.seconds()
+	return duration(c.residual(u))
 }

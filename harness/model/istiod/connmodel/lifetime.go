@@ -54,20 +54,6 @@ func (l Lifetime) at(share float64) time.Duration {
 	return duration(share*l.Age.Seconds()) + l.Grace
 }
 
-// Life returns the lifetime at quantile u, from 0 to 1, or 0 if it is unlimited.
-func (l Lifetime) Life(u float64) time.Duration { return l.at(1 - jitter + 2*jitter*u) }
-
-// Residual returns, at quantile u, the remaining lifetime of a connection observed at a random
-// time. Long-lived connections are more likely to be observed. It is the inverse of 1-Unmoved, and
-// 0 for an unlimited lifetime.
-func (l Lifetime) Residual(u float64) time.Duration {
-	if l.IsUnlimited() {
-		return 0
-	}
-	c := l.seconds()
-	return duration(c.residual(u))
-}
-
 // Alive returns the fraction of connections opened at time 0 that are still open at t.
 func (l Lifetime) Alive(t time.Duration) float64 {
 	if l.IsUnlimited() || t <= l.Shortest() {

@@ -79,12 +79,6 @@ func (m MassLoss) carriers() float64 {
 // PeakCoV returns the CoV when the empty replacements become Ready, excluding the baseline.
 func (m MassLoss) PeakCoV() float64 { return concentration(m.FinalPool().Replicas, m.carriers()) }
 
-// Plateau returns the CoV at t between the peak and the end of DeadTime, excluding the baseline. It
-// falls only as the survivors' original connections expire.
-func (m MassLoss) Plateau(t time.Duration) float64 {
-	return (1 - m.SurvivingFraction() + m.SurvivingFraction()*m.stayed(t)) * m.PeakCoV()
-}
-
 // stayed returns the fraction of the survivors' original connections that have not reconnected
 // since the replacements became Ready.
 func (m MassLoss) stayed(t time.Duration) float64 {

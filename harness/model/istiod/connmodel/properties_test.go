@@ -169,16 +169,15 @@ func TestFormulasAreAlwaysDefined(t *testing.T) {
 		once, oneByOne := m.Reconnects()
 		for i, v := range []float64{
 			f.ReconnectRate(), f.BaselineCoV(), f.BaselineCoVStdDev(), f.EvenThreshold(), f.MaxOverMean(),
-			f.MinOverMean(), l.Harmonic(), l.Alive(when), l.Unmoved(when),
-			s.CoV(when), s.Unmoved(when), s.OldOverMean(when), s.NewMean(when), m.CoV(when), m.PeakCoV(),
-			m.Plateau(when), m.SurvivingFraction(), m.Unmoved(when), m.WaveRate(), m.DeadRate(), once, oneByOne,
+			l.Harmonic(), l.Alive(when), l.Unmoved(when),
+			s.CoV(when), s.Unmoved(when), m.CoV(when), m.PeakCoV(),
+			m.SurvivingFraction(), m.Unmoved(when), m.WaveRate(), m.DeadRate(), once, oneByOne,
 			EffectiveReplicas(f.Replicas, m.PeakCoV()), GaugeIncreases(f.ReconnectRate(), f.Replicas, when),
 		} {
 			if math.IsNaN(v) || math.IsInf(v, 0) || v < 0 && m.Lost <= m.Replicas {
 				t.Fatalf("number %d is %g: %+v %+v %+v at %v", i, v, f, s, m, when)
 			}
 		}
-		s.EvenAt()
 		m.AdmissionTime(float64(n("limit", 0)))
 	})
 }

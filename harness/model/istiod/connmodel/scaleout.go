@@ -66,49 +66,10 @@ func concentration(k int, carriers float64) float64 {
 	return math.Sqrt((float64(k) - carriers) / carriers)
 }
 
-// OldOverMean returns the expected ratio of an original replica's connections to the mean at t.
-func (s ScaleOut) OldOverMean(t time.Duration) float64 {
-	unmoved := s.Unmoved(t)
-	if s.From < 1 {
-		return 0
-	}
-	return unmoved*float64(s.To)/float64(s.From) + 1 - unmoved
-}
-
-// NewMean is how many connections a new replica is expected to have.
-func (s ScaleOut) NewMean(t time.Duration) float64 {
-	if s.To < 1 {
-		return 0
-	}
-	return (1 - s.Unmoved(t)) * float64(s.Connections+s.Joining) / float64(s.To)
-}
-
 // RebalanceTime returns when the last original connection has ended. It returns false for an
 // unlimited lifetime, with which the pool never rebalances.
 func (s ScaleOut) RebalanceTime() (time.Duration, bool) {
 	return s.Lifetime.Longest(), !s.Lifetime.IsUnlimited()
-}
-
-// EvenAt returns when the expected CoV falls to EvenThreshold, found by bisection. With an
-// unlimited lifetime that may never happen.
-func (s ScaleOut) EvenAt() (time.Duration, bool) {
-	limit := s.FinalPool().EvenThreshold()
-	if s.CoV(0) <= limit {
-		return 0, true
-	}
-	end, ends := s.RebalanceTime()
-	if !ends {
-		return 0, false
-	}
-	from := time.Duration(0)
-	for end-from > time.Millisecond {
-		if middle := from + (end-from)/2; s.CoV(middle) > limit {
-			from = middle
-		} else {
-			end = middle
-		}
-	}
-	return end, true
 }
 
 // Plan returns a simulation of the scale-out with Envoy's reconnect delay and no request limit. It
