@@ -42,3 +42,8 @@ func RolloutsUpgradePath(from, to string) map[string][]string {
 	}
 	return map[string][]string{ArgoRollouts: releases}
 }
+
+// IsNewerRelease reports whether version a is a later release than version b.
+func IsNewerRelease(a, b string) bool {
+	return semver.Compare(ModelVersion(a), ModelVersion(b)) > 0
+}

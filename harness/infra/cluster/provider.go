@@ -45,8 +45,6 @@ type Options struct {
 type Provider interface {
 	// Name returns the provider's name as written in drills.
 	Name() string
-	// Capabilities returns the capabilities of the provider's clusters.
-	Capabilities() Capabilities
 	// Up creates a cluster and waits until it is ready. If it fails or ctx ends, it removes
 	// everything or returns a CleanupError.
 	Up(ctx context.Context, opts Options) (Cluster, error)

@@ -130,7 +130,6 @@ func (p *Process) wait() {
 	p.log.drain()
 	if !p.stopRequested.Load() {
 		p.err = p.exitError(waitErr)
-		p.sup.notify(p, p.err)
 	}
 	close(p.done)
 }

@@ -37,14 +37,6 @@ func TestUnexpectedEndCarriesStatusAndTail(t *testing.T) {
 	if !strings.Contains(p.Err().Error(), "exit status 3") || !strings.Contains(p.Err().Error(), "line 39") {
 		t.Errorf("message lacks status or log: %v", p.Err())
 	}
-	select {
-	case e := <-sup.Exited():
-		if e.Process != p || e.Err != p.Err() {
-			t.Errorf("notified of %v", e)
-		}
-	default:
-		t.Error("no notification")
-	}
 }
 
 func TestTeeDeliversEveryLineInOrder(t *testing.T) {
@@ -119,11 +111,6 @@ func TestStopIsNotAnError(t *testing.T) {
 	}
 	if err := p.Stop(context.Background(), time.Hour); err != nil {
 		t.Errorf("second Stop: %v", err)
-	}
-	select {
-	case e := <-sup.Exited():
-		t.Errorf("notified of a stop that was asked for: %v", e)
-	default:
 	}
 }
 

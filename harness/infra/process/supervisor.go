@@ -21,20 +21,10 @@ type Options struct {
 	Clock clock.Clock
 }
 
-// Exit reports that a child exited unexpectedly.
-type Exit struct {
-	Process *Process
-	Err     error
-}
-
-// exitsBuffer is the maximum number of unread Exit notifications. Later ones are dropped.
-const exitsBuffer = 64
-
 // Supervisor starts and tracks child processes.
 type Supervisor struct {
 	opts    Options
 	spawner *spawner
-	exits   chan Exit
 
 	mu        sync.Mutex
 	closed    bool
@@ -50,7 +40,7 @@ func NewSupervisor(opts Options) *Supervisor {
 	if opts.Clock == nil {
 		opts.Clock = clock.RealClock{}
 	}
-	return &Supervisor{opts: opts, spawner: newSpawner(), exits: make(chan Exit, exitsBuffer)}
+	return &Supervisor{opts: opts, spawner: newSpawner()}
 }
 
 func baseEnv() []string {
@@ -100,10 +90,6 @@ func (s *Supervisor) pruneExited() {
 	clear(s.processes[len(kept):])
 	s.processes = kept
 }
-
-// Exited returns a channel of unexpected exits. It supports one reader; others should use
-// Process.Done.
-func (s *Supervisor) Exited() <-chan Exit { return s.exits }
 
 // Running returns the children that have not ended.
 func (s *Supervisor) Running() []*Process {
@@ -155,11 +141,4 @@ func killAll(ctx context.Context, processes []*Process) error {
 		}
 	}
 	return errors.Join(errs...)
-}
-
-func (s *Supervisor) notify(p *Process, err error) {
-	select {
-	case s.exits <- Exit{Process: p, Err: err}:
-	default:
-	}
 }

@@ -2,6 +2,7 @@ package recorder
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -155,7 +156,7 @@ func (s *server) page(ctx context.Context, res Resource, accept string, query ur
 			err = eachElement(it.value, each)
 		}
 	}
-	return list.Metadata.ResourceVersion, list.Metadata.Continue, firstError(err, it.err)
+	return list.Metadata.ResourceVersion, list.Metadata.Continue, cmp.Or(err, it.err)
 }
 
 func eachElement(array []byte, each func([]byte) error) error {

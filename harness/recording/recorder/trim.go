@@ -2,6 +2,7 @@ package recorder
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"strconv"
 )
@@ -130,7 +131,7 @@ func readIdentity(metadata []byte) (id identity, err error) {
 			version, err = unquote(it.value)
 		}
 	}
-	if err = firstError(err, it.err); err != nil {
+	if err = cmp.Or(err, it.err); err != nil {
 		return id, err
 	}
 	if id.version, err = strconv.ParseUint(string(version), 10, 64); err != nil {
@@ -168,17 +169,8 @@ func parseEvent(line []byte) (kind, object []byte, err error) {
 			object = it.value
 		}
 	}
-	if err = firstError(err, it.err); err == nil && (len(kind) == 0 || len(object) == 0) {
+	if err = cmp.Or(err, it.err); err == nil && (len(kind) == 0 || len(object) == 0) {
 		err = errJSON
 	}
 	return kind, object, err
-}
-
-func firstError(errs ...error) error {
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -110,7 +110,7 @@ var upgradeScenarios = map[string]string{scenario.ArgoRollouts: "upgrade-noop", 
 func (f *Gate) planUpgrade(beside *drills.Drill) (*plan.Plan, error) {
 	name, way := upgradeScenarios[f.Component], intermediateReleases(f.From, f.To)
 	// Plan a Kubernetes downgrade, or an upgrade across several minor versions, only with --fleet.
-	far := f.Component == scenario.Kubernetes && (len(way) > 0 || !isNewer(f.To, f.From))
+	far := f.Component == scenario.Kubernetes && (len(way) > 0 || !scenario.IsNewerRelease(f.To, f.From))
 	if name == "" || far && f.Fleet == "" {
 		if f.Fleet != "" {
 			return nil, fmt.Errorf("--fleet: there is no scenario in which %s is replaced under a fleet", f.Component)
@@ -139,19 +139,15 @@ func (f *Gate) planUpgrade(beside *drills.Drill) (*plan.Plan, error) {
 	return p, err
 }
 
-func isNewer(version, than string) bool {
-	return semver.Compare(scenario.ModelVersion(version), scenario.ModelVersion(than)) > 0
-}
-
 // intermediateReleases returns the latest known Kubernetes release of each minor version between
 // from and to. A control plane is upgraded one minor version at a time.
 func intermediateReleases(from, to string) []string {
 	newest := map[string]string{}
 	for _, v := range toolchain.ByName(scenario.Kubernetes).Known {
 		minor := semver.MajorMinor(v)
-		between := isNewer(minor, semver.MajorMinor(scenario.ModelVersion(from))) &&
-			isNewer(semver.MajorMinor(scenario.ModelVersion(to)), minor)
-		if between && (newest[minor] == "" || isNewer(v, newest[minor])) {
+		between := scenario.IsNewerRelease(minor, semver.MajorMinor(scenario.ModelVersion(from))) &&
+			scenario.IsNewerRelease(semver.MajorMinor(scenario.ModelVersion(to)), minor)
+		if between && (newest[minor] == "" || scenario.IsNewerRelease(v, newest[minor])) {
 			newest[minor] = v
 		}
 	}

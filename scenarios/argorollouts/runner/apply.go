@@ -7,7 +7,6 @@ import (
 	"fmt"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
-	"golang.org/x/mod/semver"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -125,7 +124,7 @@ func (s *Executor) deploy(ctx context.Context, o client.Object, version string) 
 	}
 	newest := s.controllerVersion
 	for _, stop := range s.Stops { // install the CRDs of later releases before creating any object
-		if mv := stop.Move; mv.Act == rollouts.ActController && IsNewerRelease(mv.Version, newest) {
+		if mv := stop.Move; mv.Act == rollouts.ActController && scenario.IsNewerRelease(mv.Version, newest) {
 			newest = mv.Version
 			if err := s.Stage.Install(ctx, newest); err != nil {
 				return err
@@ -134,11 +133,6 @@ func (s *Executor) deploy(ctx context.Context, o client.Object, version string) 
 	}
 	s.created = true
 	return s.create(ctx, s.Stage)
-}
-
-// IsNewerRelease reports whether version a is a later release than version b.
-func IsNewerRelease(a, b string) bool {
-	return semver.Compare(scenario.ModelVersion(a), scenario.ModelVersion(b)) > 0
 }
 
 // PatchSpec merges the given fields into the spec of o.

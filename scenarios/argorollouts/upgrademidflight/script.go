@@ -9,6 +9,7 @@ import (
 	"reckon.dev/reckon/harness/infra/component/argorollouts"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
@@ -19,7 +20,7 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	s := &upgradeScript{Executor: runner.NewExecutor(p, st), p: p}
 	// install the newer CRDs first, as a cluster has them during any switch between the two
 	// releases
-	if runner.IsNewerRelease(p.To, p.From) {
+	if scenario.IsNewerRelease(p.To, p.From) {
 		if err := st.RunStep(ctx, "CRDs of "+p.To, func(ctx context.Context) error { return st.Install(ctx, p.To) }); err != nil {
 			return err
 		}

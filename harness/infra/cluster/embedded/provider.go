@@ -17,9 +17,6 @@ type Provider struct {
 // Name returns "embedded".
 func (p *Provider) Name() string { return providerName }
 
-// Capabilities returns the capabilities of embedded clusters.
-func (p *Provider) Capabilities() cluster.Capabilities { return cluster.CapabilitiesOf(providerName) }
-
 // Up creates a cluster and waits until it is ready.
 func (p *Provider) Up(ctx context.Context, opts cluster.Options) (cluster.Cluster, error) {
 	cfg := p.Config

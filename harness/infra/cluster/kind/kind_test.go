@@ -474,11 +474,11 @@ runtime.main
 
 func TestProviderCapabilities(t *testing.T) {
 	t.Parallel()
-	p := &Provider{}
-	if missing := p.Capabilities().Missing(cluster.Capabilities{cluster.Kubelet, cluster.Traffic}); len(missing) > 0 {
+	offered := cluster.CapabilitiesOf(providerName)
+	if missing := offered.Missing(cluster.Capabilities{cluster.Kubelet, cluster.Traffic}); len(missing) > 0 {
 		t.Errorf("missing %v", missing)
 	}
-	if missing := p.Capabilities().Missing(cluster.Capabilities{cluster.ScriptedReadiness}); len(missing) != 1 {
+	if missing := offered.Missing(cluster.Capabilities{cluster.ScriptedReadiness}); len(missing) != 1 {
 		t.Error("readiness is the kubelet's")
 	}
 }

@@ -20,9 +20,6 @@ type Provider struct {
 // Name returns "kind".
 func (p *Provider) Name() string { return providerName }
 
-// Capabilities returns the capabilities of kind clusters.
-func (p *Provider) Capabilities() cluster.Capabilities { return cluster.CapabilitiesOf(providerName) }
-
 // RunSetUp ensures that the engine has the node image. It returns ErrNoImage if none is available.
 func (p *Provider) RunSetUp(ctx context.Context) error {
 	cfg, err := p.Config.complete()

@@ -3,6 +3,7 @@
 package argorollouts
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -63,7 +64,7 @@ func Start(ctx context.Context, sup *process.Supervisor, c Config) (*Controller,
 	host, err := awaitHealthy(ctx, c, p)
 	if err != nil {
 		stopErr := p.Kill(context.WithoutCancel(ctx))
-		return nil, fmt.Errorf("waiting for the Argo Rollouts controller %s: %w", c.Version, firstError(err, stopErr))
+		return nil, fmt.Errorf("waiting for the Argo Rollouts controller %s: %w", c.Version, cmp.Or(err, stopErr))
 	}
 	return &Controller{Process: p, MetricsURL: fmt.Sprintf("http://%s:%d/metrics", host, c.MetricsPort)}, nil
 }
@@ -123,13 +124,4 @@ func probe(ctx context.Context, client *http.Client, url string) bool {
 	}
 	defer resp.Body.Close()
 	return resp.StatusCode == http.StatusOK
-}
-
-func firstError(errs ...error) error {
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }
