@@ -2,6 +2,7 @@ package rollouts
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 )
@@ -59,6 +60,8 @@ type Machine struct {
 	instantReadiness bool
 	// controllerDown is true while no controller runs.
 	controllerDown bool
+	// specPaused is spec.paused.
+	specPaused bool
 	// watcher is the Watch callback, or nil while a trace is kept.
 	watcher func(*World)
 	by      decisionSource
@@ -202,6 +205,36 @@ func (m *Machine) SetReplicas(replicas int) {
 	m.wake("scale to %d", replicas)
 }
 
+// IsSpecPaused reports whether spec.paused is set.
+func (m *Machine) IsSpecPaused() bool { return m.specPaused }
+
+// CheckPause returns an error unless the model covers setting spec.paused in the current state.
+//
+// With spec.paused the controller resizes no ReplicaSet, not even for a scaling event, and neither
+// starts nor completes a step: rollout/canary.go:434, :126, :320 (v1.8.2); :419, :136, :308
+// (v1.10.1). It still reconciles Services, routes, analyses and promotions. The model skips the
+// whole reconcile, so it covers only a canary in a steady state, where those have nothing to do,
+// and only changes of spec.replicas until the resume.
+func (m *Machine) CheckPause() error {
+	s := m.world.Status
+	_, timedPause := m.NextPause()
+	_, scaleDown := m.NextDeadline()
+	unready := slices.ContainsFunc(m.world.Sets, func(rs ReplicaSet) bool { return rs.Available < rs.Size })
+	healthy := s.FullyPromoted() && s.Progress.Reason == ReasonAvailable
+	switch {
+	case m.spec.BlueGreen != nil:
+		return errors.New("the model covers spec.paused only for the canary strategy")
+	case m.controllerDown:
+		return errors.New("the model covers spec.paused only while the controller runs")
+	case m.spec.Replicas == 0 || unready || timedPause || scaleDown || s.Abort || !healthy && !s.Paused:
+		return errors.New("the model covers spec.paused only for a Rollout that is healthy or at an indefinite pause step, " +
+			"with at least one pod, all pods ready and no scale-down pending")
+	case healthy && !m.rules.CompletedIsNotPaused: // the pause also rewrites the Progressing condition
+		return errors.New("for this release, the model covers spec.paused only at an indefinite pause step")
+	}
+	return nil
+}
+
 // EditWeight simulates another client changing the canary weight of the first VirtualService.
 func (m *Machine) EditWeight(weight int) {
 	m.world.Weight = weight
@@ -263,12 +296,16 @@ func (m *Machine) Reconcile() bool {
 	before := World{Sets: m.before, State: m.world.State}
 	p := &reconciler{m: m, rules: m.rules, start: before}
 	p.notifyWatcher()
-	p.reconcile()
+	if !m.specPaused { // see CheckPause
+		p.reconcile()
+	}
 	p.notifyWatcher()
 	m.syncPods()
 	p.notifyWatcher()
 	changed := before.State != m.world.State || !slices.EqualFunc(before.Sets, m.world.Sets, ReplicaSet.same)
-	if p.err == "" {
+	if m.specPaused {
+		m.world.Phase = PhasePaused // utils/rollout/rolloututil.go:102 (v1.8.2)
+	} else if p.err == "" {
 		m.world.Phase = m.phase()
 	}
 	if m.watcher == nil {

@@ -28,6 +28,8 @@ const (
 	ActFail        MoveKind = "analysis fails"  // the running analysis fails
 	ActRestart     MoveKind = "restart pods"    // set spec.restartAt; replacement pods start unready
 	ActUnpin       MoveKind = "unpin stable"    // remove the hash from the stable or active Service's selector
+	ActPause       MoveKind = "pause"           // set spec.paused; see Machine.CheckPause
+	ActResume      MoveKind = "resume"          // clear spec.paused
 	ActEdit        MoveKind = "edit"            // apply Spec
 	ActStop        MoveKind = "stop controller" // shut down gracefully
 	ActKill        MoveKind = "kill controller" // terminate immediately
@@ -110,6 +112,8 @@ func (m *Machine) Apply(mv RolloutMove) {
 	case ActUnpin:
 		m.world.StableService.Selector, m.world.ActiveService.Selector = "", ""
 		m.recordExternalWrite(string(mv.Act))
+	case ActPause, ActResume:
+		m.specPaused = mv.Act == ActPause
 	case ActStop, ActKill:
 		m.controllerDown = true
 	case ActController:

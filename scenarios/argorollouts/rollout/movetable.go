@@ -2,9 +2,12 @@ package rollout
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
@@ -92,6 +95,8 @@ type moveDefinition struct {
 	live    LiveEffect
 	refusal string
 
+	// whilePaused allows the move between pause and resume.
+	whilePaused bool
 	// simulate applies model moves, adds notes and rejects states that the model does not cover.
 	// action is applied after it. Both are optional.
 	simulate func(*Simulation, ScriptMove)
@@ -160,6 +165,25 @@ var moveTable = []*moveDefinition{
 		},
 	},
 	{
+		name: "pause", action: rollouts.ActPause, execute: patchPaused(true),
+		help: "sets `spec.paused`, as `kubectl argo rollouts pause` does. Only for a canary that is healthy or at an indefinite " +
+			"pause step, with all pods ready. Only `scale` and `wait` may follow before `resume`",
+		simulate: func(c *Simulation, _ ScriptMove) {
+			err := c.Machine().CheckPause()
+			c.rejectIf(err != nil, "%v", err)
+			c.note("while spec.paused is set, the controller resizes no ReplicaSet, even if spec.replicas changes")
+		},
+	},
+	{
+		name: "resume", whilePaused: true, action: rollouts.ActResume, execute: patchPaused(false),
+		help: "clears `spec.paused`. Unlike `promote`, it does not end a pause step",
+		simulate: func(c *Simulation, _ ScriptMove) {
+			if !c.Machine().IsSpecPaused() {
+				c.noteNoOp("spec.paused is not set, so nothing happens; use promote to end a pause step")
+			}
+		},
+	},
+	{
 		name: "lose", example: loseExample, arguments: podsArguments, refusal: podsRefusal,
 		help: "makes that many pods unready, one after the other, as when their node fails. Also `lose 80% stable` " +
 			"(of the ready pods, rounded up) and `{lose: {pods: 3, of: canary}}`",
@@ -183,7 +207,7 @@ var moveTable = []*moveDefinition{
 		simulate: func(c *Simulation, m ScriptMove) { c.regain(*m.Regain) },
 	},
 	{
-		name: "scale", example: "scale 20", arguments: `( to)? [0-9]+`, live: WritesReplicas,
+		name: "scale", example: "scale 20", arguments: `( to)? [0-9]+`, live: WritesReplicas, whilePaused: true,
 		help:   "changes `spec.replicas`",
 		isSet:  func(d Details) bool { return d.Scale != nil },
 		parse:  func(d *Details, args []string) error { return parseNumber(&d.Scale, args) },
@@ -199,7 +223,7 @@ var moveTable = []*moveDefinition{
 		help: "removes the last `setWeight` from the steps",
 	},
 	{
-		name: "wait", example: "wait 30s", arguments: ` [0-9a-zµ.]+`, live: WritesNothing,
+		name: "wait", example: "wait 30s", arguments: ` [0-9a-zµ.]+`, live: WritesNothing, whilePaused: true,
 		help:  "lets time pass",
 		isSet: func(d Details) bool { return d.Wait != nil },
 		parse: func(d *Details, args []string) error {
@@ -310,6 +334,13 @@ var moveTable = []*moveDefinition{
 	},
 }
 
+// patchPaused returns a function that sets spec.paused.
+func patchPaused(paused bool) runner.SendFunc {
+	return func(s *runner.Executor, ctx context.Context, ro *v1alpha1.Rollout) error {
+		return s.PatchSpec(ctx, ro, map[string]any{"paused": paused})
+	}
+}
+
 // definitionNamed returns the move with the given name, or an empty definition.
 func definitionNamed(name string) *moveDefinition {
 	for _, def := range moveTable {
@@ -333,6 +364,7 @@ func (m ScriptMove) definition() *moveDefinition {
 // dispatch translates a script move into model moves and applies them.
 func (c *Simulation) dispatch(move ScriptMove) {
 	def := move.definition()
+	c.rejectIf(c.Machine().IsSpecPaused() && !def.whilePaused, "the model does not cover this move while spec.paused is set; resume first")
 	if def.simulate != nil {
 		def.simulate(c, move)
 	}
