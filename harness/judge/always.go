@@ -13,8 +13,9 @@ type Always struct {
 	Window series.Window
 }
 
-func (c Always) Series() []string  { return []string{c.Cond.Series} }
-func (c Always) Predicted() string { return fmt.Sprintf("always %s %s", c.Cond.Op, c.Cond.Value) }
+func (c Always) Series() []string         { return []string{c.Cond.Series} }
+func (c Always) Predicted() string        { return fmt.Sprintf("always %s %s", c.Cond.Op, c.Cond.Value) }
+func (c Always) Expected() []series.Value { return append(Texts(c.Cond.Op), c.Cond.Value) }
 
 func (c Always) Eval(set *series.Set) (Finding, error) {
 	s, in, early, err := resolveSeries(set, c.Cond.Series, c.Window)
@@ -33,6 +34,7 @@ func (c Always) Eval(set *series.Set) (Finding, error) {
 	p, gap := firstCertain(set, s, in, wrong)
 	f = f.at(p)
 	f.Status, f.Observed, f.Why = Broken, p.Value.String(), fmt.Sprintf("%s became %s", c.Cond.Series, p.Value)
+	f.Values = []series.Value{p.Value}
 	if gap != nil {
 		return inconclusiveForGap(f, *gap), nil
 	}

@@ -45,6 +45,10 @@ func (c Bound) Predicted() string {
 	return fmt.Sprintf("%s %.6g to %.6g%s", c.Extreme, c.Low, c.High, c.unit(c.High))
 }
 
+func (c Bound) Expected() []series.Value {
+	return append(Texts(c.Extreme), Floats(c.Low, c.High)...)
+}
+
 func (c Bound) format(v float64) string { return fmt.Sprintf("%s %.6g%s", c.Extreme, v, c.unit(v)) }
 
 // unit returns the unit to print after n: " pod" for 1, " pods" for 2.
@@ -90,7 +94,10 @@ func (c Bound) finding(points []series.Point, samples int) Finding {
 		}
 	}
 	v := extreme.Value.Num
-	f := Finding{Status: Held, Observed: c.format(v), Samples: samples}.at(extreme)
+	f := Finding{Status: Held, Observed: c.format(v), Values: Floats(v), Samples: samples}.at(extreme)
+	if c.Unit == Seconds {
+		f.Unit = Seconds
+	}
 	if v < c.Low || v > c.High {
 		f.Status, f.Why = Broken, fmt.Sprintf("%s was %.6g at the %s; predicted: %s", c.Of, v, c.Extreme, c.Predicted())
 	}

@@ -24,7 +24,8 @@ type Claim struct {
 	Check Check
 }
 
-// Check evaluates one claim against the series of a recording.
+// Check evaluates one claim against the series of a recording. It should also have the method
+// Expected() []series.Value; see the function Expected.
 type Check interface {
 	// Predicted returns the expected value as text for reports.
 	Predicted() string
@@ -168,6 +169,11 @@ const (
 type Finding struct {
 	Status   Status
 	Observed string
+	// Values is the data behind Observed, which comparisons use. An observation that contains a
+	// measurement must set it. If it is nil, observations can only be equal or different.
+	Values []series.Value
+	// Unit is Seconds if Values depends on timing, and otherwise empty.
+	Unit string
 	// Why explains a broken or inconclusive finding, in one sentence.
 	Why string
 	// At is when the deciding state was received, or nil if there is none.

@@ -45,6 +45,8 @@ func (c Count) Predicted() string {
 	return fmt.Sprintf("%d to %d", c.Min, c.Max)
 }
 
+func (c Count) Expected() []series.Value { return Numbers(c.Min, c.Max) }
+
 func (c Count) Eval(set *series.Set) (Finding, error) {
 	s, err := set.Get(c.Of)
 	if err != nil {
@@ -58,7 +60,7 @@ func (c Count) Eval(set *series.Set) (Finding, error) {
 		return inconclusive(0, "the script did not run from step %q to the end of step %q", c.Window.From, c.Window.To), nil
 	}
 	points := s.Changes(in)
-	f := Finding{Status: Held, Observed: fmt.Sprint(len(points)), Samples: len(points)}
+	f := Finding{Status: Held, Observed: fmt.Sprint(len(points)), Values: Numbers(len(points)), Samples: len(points)}
 	if c.LivenessSeries != "" {
 		seen, early, err := countLivenessPoints(set, c.LivenessSeries, c.Window)
 		if err != nil || early != nil {

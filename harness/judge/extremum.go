@@ -40,6 +40,13 @@ func (c Extremum) Predicted() string {
 	return fmt.Sprintf("%.6g, first at %.6g %s", c.Want, c.First.Want, c.First.Unit)
 }
 
+func (c Extremum) Expected() []series.Value {
+	if c.First == nil {
+		return Floats(c.Want)
+	}
+	return Floats(c.Want, c.First.Want)
+}
+
 func (c Extremum) Eval(set *series.Set) (Finding, error) {
 	for _, name := range c.Series() {
 		if _, _, early, err := resolveSeries(set, name, c.Window); err != nil || early != nil {
@@ -75,6 +82,7 @@ func extremumFinding(set *series.Set, in series.Interval, c Extremum, best *seri
 	value := best.Points[0].Value.Num
 	at := best.T
 	f := Finding{Status: Held, Observed: fmt.Sprintf("%.6g", value), Samples: samples, At: &at, Objects: distinctRefs(best.Points)}
+	f.Values = Floats(value)
 	if value != c.Want {
 		f.Status = Broken
 		f.Why = fmt.Sprintf("%s reached %.6g while %s", c.Of, value, c.While)
@@ -85,6 +93,7 @@ func extremumFinding(set *series.Set, in series.Interval, c Extremum, best *seri
 	if c.First != nil {
 		companion := best.Points[2].Value.Num
 		f.Observed = fmt.Sprintf("%.6g, first at %.6g %s", value, companion, c.First.Unit)
+		f.Values = Floats(value, companion)
 		if f.Status == Held && companion != c.First.Want {
 			f.Status = Broken
 			f.Why = fmt.Sprintf("%s was first reached at %.6g %s", c.Of, companion, c.First.Unit)

@@ -13,8 +13,9 @@ type Final struct {
 	Window series.Window
 }
 
-func (c Final) Series() []string  { return []string{c.Of} }
-func (c Final) Predicted() string { return c.Want.String() }
+func (c Final) Series() []string         { return []string{c.Of} }
+func (c Final) Predicted() string        { return c.Want.String() }
+func (c Final) Expected() []series.Value { return []series.Value{c.Want} }
 
 func (c Final) Eval(set *series.Set) (Finding, error) {
 	s, in, early, err := resolveSeries(set, c.Of, c.Window)
@@ -25,7 +26,7 @@ func (c Final) Eval(set *series.Set) (Finding, error) {
 	if !ok {
 		return inconclusive(0, "no sample of %s before the end of the window", c.Of), nil
 	}
-	f := Finding{Status: Held, Observed: last.Value.String(), Samples: 1}.at(last)
+	f := Finding{Status: Held, Observed: last.Value.String(), Values: []series.Value{last.Value}, Samples: 1}.at(last)
 	if last.Value != c.Want {
 		f.Status = Broken
 		f.Why = fmt.Sprintf("%s ended as %s", c.Of, last.Value)

@@ -31,6 +31,8 @@ func (c Growth) Predicted() string {
 	return fmt.Sprintf("grows by %.6g to %.6g", c.Min, c.Max)
 }
 
+func (c Growth) Expected() []series.Value { return Floats(c.Min, c.Max) }
+
 func (c Growth) Eval(set *series.Set) (Finding, error) {
 	s, in, early, err := resolveSeries(set, c.Of, c.Window)
 	if err != nil || early != nil {
@@ -54,7 +56,7 @@ func (c Growth) Eval(set *series.Set) (Finding, error) {
 	}
 	last, _ := s.At(in.To)
 	by := last.Value.Num - first.Value.Num
-	f := Finding{Status: Held, Observed: fmt.Sprintf("grew by %.6g", by), Samples: len(s.Changes(in))}
+	f := Finding{Status: Held, Observed: fmt.Sprintf("grew by %.6g", by), Values: Floats(by), Samples: len(s.Changes(in))}
 	switch {
 	case by < 0:
 		return inconclusive(f.Samples, "%s fell, so it was reset inside the window", c.Of), nil

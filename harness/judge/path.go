@@ -13,23 +13,28 @@ type StatePath struct {
 	Of []string
 	// Rule is a short description of the model for reports.
 	Rule string
+	// Want is the data behind Rule, if Rule varies with the model or the parameters.
+	Want []series.Value
 	// NewValidator returns a validator for one evaluation. The validator receives every state in
 	// order, including the first, with one value per series.
 	NewValidator func() StateValidator
 	// MinTransitions is the minimum number of transitions. A path without any proves nothing if the
 	// model predicts some.
 	MinTransitions int
-	// Describe summarizes a valid path from all its states. By default, the report shows the number
-	// of transitions.
-	Describe func(states [][]series.Value) string
-	Window   series.Window
+	// Describe summarizes a valid path from all its states, as a finding's Observed and Values. By
+	// default, the report shows the number of transitions.
+	Describe func(states [][]series.Value) (string, []series.Value)
+	// Unit is the unit of the values that Describe returns.
+	Unit   string
+	Window series.Window
 }
 
 // StateValidator returns a one-line error if state cannot follow the states it received before.
 type StateValidator func(state []series.Value) error
 
-func (c StatePath) Series() []string  { return c.Of }
-func (c StatePath) Predicted() string { return c.Rule }
+func (c StatePath) Series() []string         { return c.Of }
+func (c StatePath) Predicted() string        { return c.Rule }
+func (c StatePath) Expected() []series.Value { return c.Want }
 
 func (c StatePath) Eval(set *series.Set) (Finding, error) {
 	for _, name := range c.Of {
@@ -56,9 +61,10 @@ func (c StatePath) Eval(set *series.Set) (Finding, error) {
 		}
 	}
 	moves := len(states) - 1
-	f := Finding{Status: Held, Observed: fmt.Sprintf("%d moves, all allowed", moves), Samples: len(states)}
+	f := Finding{Status: Held, Observed: fmt.Sprintf("%d moves, all allowed", moves), Values: Numbers(moves), Samples: len(states)}
 	if c.Describe != nil {
-		f.Observed = c.Describe(all)
+		f.Observed, f.Values = c.Describe(all)
+		f.Unit = c.Unit
 	}
 	if moves < c.MinTransitions {
 		f.Status, f.Why = Broken, fmt.Sprintf("%d moves were seen, at least %d were predicted", moves, c.MinTransitions)
@@ -74,7 +80,7 @@ func (c StatePath) broken(set *series.Set, in series.Interval, states []series.J
 	at := last.T
 	f := Finding{
 		Status: Broken, Observed: fmt.Sprintf("move %d is not allowed", len(states)-1), Why: why.Error(),
-		Samples: len(states), At: &at,
+		Values: append(Texts(Broken), Numbers(len(states)-1)...), Samples: len(states), At: &at,
 	}
 	var changed []series.Point
 	for i, p := range last.Points {

@@ -22,6 +22,10 @@ func (c Propagated) Predicted() string {
 	return fmt.Sprintf("each change of %s reaches %s within %s", c.From, c.To, seconds(c.Within))
 }
 
+func (c Propagated) Expected() []series.Value {
+	return append(Texts(c.From, c.To), durations(c.Within)...)
+}
+
 func (c Propagated) Eval(set *series.Set) (Finding, error) {
 	from, in, early, err := resolveSeries(set, c.From, c.Window)
 	if err != nil || early != nil {
@@ -97,7 +101,8 @@ func changesOf(s *series.Series, in series.Interval) []series.Point {
 }
 
 func (c Propagated) finding(set *series.Set, from, to *series.Series, in series.Interval, all []propagation) Finding {
-	f := Finding{Status: Held, Observed: formatDelays(all), Samples: len(all)}
+	f := Finding{Status: Held, Unit: Seconds, Samples: len(all)}
+	f.Observed, f.Values = describeDelays(all)
 	unclear := f
 	for _, p := range all {
 		switch miss := c.evalChange(set, from, to, f, p); miss.Status {
@@ -144,8 +149,8 @@ func checkTimingGaps(set *series.Set, in series.Interval, f Finding, tracks ...*
 	return f
 }
 
-// formatDelays summarizes the delays: "7 changes: 0.125 s to 0.238 s (median 0.161 s)".
-func formatDelays(all []propagation) string {
+// describeDelays summarizes the delays: "7 changes: 0.125 s to 0.238 s (median 0.161 s)".
+func describeDelays(all []propagation) (string, []series.Value) {
 	var took []time.Duration
 	already, overtaken, missed := 0, 0, 0
 	for _, f := range all {
@@ -161,14 +166,18 @@ func formatDelays(all []propagation) string {
 		}
 	}
 	text := fmt.Sprintf("%s: none arrived", changeCount(len(all)))
+	values := Numbers(len(all))
 	switch d, ok := summarizeDurations(took); {
 	case len(took) == 1 && len(all) == 1:
 		text = "1 change: " + seconds(took[0])
+		values = append(values, durations(took[0])...)
 	case ok:
 		text = fmt.Sprintf("%s: %s to %s (median %s)", changeCount(len(all)), seconds(d.shortest), seconds(d.longest), seconds(d.median))
+		values = append(values, durations(d.shortest, d.longest, d.median)...)
 	}
+	values = append(values, NamedCounts(map[string]int{"overtaken": overtaken, "already": already, "missed": missed})...)
 	return text + countSuffix(int64(overtaken), "overtaken by the next") + countSuffix(int64(already), "back to what is there") +
-		countSuffix(int64(missed), "not within the limit")
+		countSuffix(int64(missed), "not within the limit"), values
 }
 
 func changeCount(n int) string {

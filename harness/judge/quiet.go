@@ -82,7 +82,8 @@ func longestSilence(s *series.Series, in series.Interval) time.Duration {
 	return max(longest, in.To-last)
 }
 
-func (c Quiet) Predicted() string { return "no change for " + seconds(c.For) }
+func (c Quiet) Predicted() string        { return "no change for " + seconds(c.For) }
+func (c Quiet) Expected() []series.Value { return durations(c.For) }
 
 func (c Quiet) Eval(set *series.Set) (Finding, error) {
 	samples := 0
@@ -102,6 +103,7 @@ func (c Quiet) Eval(set *series.Set) (Finding, error) {
 		if len(changes) > 0 {
 			p, gap := firstCertain(set, s, in, changes)
 			f := Finding{Status: Broken, Observed: fmt.Sprintf("%s became %s", name, p.Value), Samples: samples}.at(p)
+			f.Values = append(Texts(name), p.Value)
 			f.Why = fmt.Sprintf("%s changed %s after the end", name, seconds(p.T-in.From))
 			if gap != nil {
 				return inconclusiveForGap(f, *gap), nil
@@ -135,6 +137,6 @@ func (c Quiet) Eval(set *series.Set) (Finding, error) {
 	if len(set.Heartbeats) > 0 { // the window was extended until all components had run for c.For; its length is incidental
 		lasted = c.For
 	}
-	f := Finding{Status: Held, Observed: "no change for " + seconds(lasted), Samples: samples}
+	f := Finding{Status: Held, Observed: "no change for " + seconds(lasted), Values: durations(lasted), Unit: Seconds, Samples: samples}
 	return checkGaps(set, in, false, f, c.Of...), nil
 }

@@ -3,6 +3,7 @@ package judge
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -117,6 +118,10 @@ func (c Requests) Predicted() string {
 	return fmt.Sprintf("%d to %d %s", c.Min, c.Max, what)
 }
 
+func (c Requests) Expected() []series.Value {
+	return slices.Concat(Counts(c.Min, c.Max), Texts(c.Count), Texts(c.Versions...), Texts(c.Causes...))
+}
+
 func joinCauses(causes []recording.Cause) string {
 	out := make([]string, len(causes))
 	for i, c := range causes {
@@ -140,7 +145,8 @@ func (c Requests) Eval(set *series.Set) (Finding, error) {
 	}
 	least := c.count(tally)
 	most := least + c.count(series.Sum(edges))
-	f := Finding{Status: Held, Observed: c.describe(tally, least, most), Samples: int(tally.Due)}
+	f := Finding{Status: Held, Samples: int(tally.Due)}
+	f.Observed, f.Values = c.describe(tally, least, most)
 	switch {
 	case least > c.Max && c.Part == nil:
 		return c.broken(f, whole, least), nil // a gap cannot undo an observed violation
@@ -178,17 +184,18 @@ func (c Requests) count(t *series.Tally) int64 {
 }
 
 // describe formats the observed count. For failures it lists all causes, including uncounted ones.
-func (c Requests) describe(t *series.Tally, least, most int64) string {
-	text := fmt.Sprintf("%d of %d", least, t.Due)
+func (c Requests) describe(t *series.Tally, least, most int64) (string, []series.Value) {
+	text, values := fmt.Sprintf("%d of %d", least, t.Due), Counts(least, t.Due)
 	if most > least {
-		text = fmt.Sprintf("%d to %d of %d", least, most, t.Due)
+		text, values = fmt.Sprintf("%d to %d of %d", least, most, t.Due), Counts(least, most, t.Due)
 	}
 	if c.Count != RequestsFailed {
-		return text
+		return text, values
 	}
 	var mine, others []string
 	for _, cause := range t.CausesByFrequency() {
 		count := fmt.Sprintf("%s %d", cause.Cause, cause.N)
+		values = slices.Concat(values, Texts(cause.Cause), Counts(cause.N))
 		if c.count(&series.Tally{Failures: map[series.FailureKind]int64{{Cause: cause.Cause}: 1}}) > 0 {
 			mine = append(mine, count)
 		} else {
@@ -201,7 +208,7 @@ func (c Requests) describe(t *series.Tally, least, most int64) string {
 	if len(others) > 0 {
 		text += " (not counted: " + strings.Join(others, ", ") + ")"
 	}
-	return text
+	return text, values
 }
 
 func (c Requests) why(n int64) string {

@@ -26,9 +26,10 @@ func Numbers(ns ...int) []series.Value {
 	return out
 }
 
-func (c Sequence) Series() []string        { return withLiveness(c.Of, c.LivenessSeries) }
-func (c Sequence) Predicted() string       { return joinValues(c.Want) }
-func (c Sequence) livenessNames() []string { return []string{c.LivenessSeries} }
+func (c Sequence) Series() []string         { return withLiveness(c.Of, c.LivenessSeries) }
+func (c Sequence) Predicted() string        { return joinValues(c.Want) }
+func (c Sequence) Expected() []series.Value { return c.Want }
+func (c Sequence) livenessNames() []string  { return []string{c.LivenessSeries} }
 
 func (c Sequence) Eval(set *series.Set) (Finding, error) {
 	s, in, early, err := resolveSeries(set, c.Of, c.Window)
@@ -57,7 +58,7 @@ func (c Sequence) compare(set *series.Set, s *series.Series, in series.Interval,
 	for i, p := range points {
 		got[i] = p.Value
 	}
-	f := Finding{Status: Held, Observed: joinValues(got), Samples: max(len(points), livenessPoints)}
+	f := Finding{Status: Held, Observed: joinValues(got), Values: got, Samples: max(len(points), livenessPoints)}
 	if slices.Equal(got, c.Want) {
 		return checkGaps(set, in, false, f, c.Of)
 	}

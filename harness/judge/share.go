@@ -46,6 +46,10 @@ func (c TrafficShare) Predicted() string {
 	return fmt.Sprintf("%s in proportion to %s, at %s", c.Version, c.Weight, percent(100*c.level()))
 }
 
+func (c TrafficShare) Expected() []series.Value {
+	return append(Texts(c.Version, c.Weight), Floats(c.level())...)
+}
+
 func (c TrafficShare) level() float64 { return orDefault(c.Level, DefaultLevel) }
 
 func orDefault(v, fallback float64) float64 {
@@ -216,6 +220,7 @@ func (c TrafficShare) finding(all []segment) Finding {
 		f.Samples += int(st.n)
 		e := st.estimate(st.level)
 		shares = append(shares, fmt.Sprintf("%s: %s", percent(st.point.Value.Num), e))
+		f.Values = slices.Concat(f.Values, Floats(st.point.Value.Num), Counts(e.K, e.N), Floats(e.Percent))
 		if st.holds() {
 			continue
 		}
@@ -231,11 +236,13 @@ func (c TrafficShare) finding(all []segment) Finding {
 	f.Observed = strings.Join(shares, "; ")
 	if judged > maxInlineSegments {
 		f.Observed = fmt.Sprintf("in proportion in %d of %d stretches, %d requests", judged-off, judged, f.Samples)
+		f.Values, f.Unit = Numbers(judged-off, judged, f.Samples), Seconds // longer runs send more requests
 	}
 	if judged == 0 {
 		f.Observed = "-"
 	}
 	f.Observed += countSuffix(races, "client races") + countSuffix(leftOut, "requests left out while the weight was not known")
+	f.Values = append(f.Values, NamedCounts(map[string]int{"races": int(races), "left-out": int(leftOut)})...)
 	return f
 }
 

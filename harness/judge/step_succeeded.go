@@ -5,8 +5,9 @@ import "reckon.dev/reckon/harness/recording/series"
 // StepSucceeded checks that a step of the script ended without an error.
 type StepSucceeded struct{ Step string }
 
-func (StepSucceeded) Predicted() string { return "yes" }
-func (StepSucceeded) Series() []string  { return nil }
+func (StepSucceeded) Predicted() string        { return "yes" }
+func (StepSucceeded) Expected() []series.Value { return nil }
+func (StepSucceeded) Series() []string         { return nil }
 
 func (c StepSucceeded) Eval(set *series.Set) (Finding, error) {
 	step := set.Step(c.Step)

@@ -74,6 +74,11 @@ type ClaimResult struct {
 	Samples   int      `json:"samples"`
 	// Detail is an optional breakdown of Observed, such as the segments of a TrafficShare.
 	Detail *Table `json:"detail,omitempty"`
+	// Expected and Values are the data behind Predicted and Observed, and Unit is that of Values.
+	// They are not stored, so a recording must be judged again before it is compared.
+	Expected []series.Value `json:"-"`
+	Values   []series.Value `json:"-"`
+	Unit     string         `json:"-"`
 }
 
 // GuardResult is the result of one guard, with the worst observed value.
@@ -115,6 +120,7 @@ func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdic
 		v.Claims = append(v.Claims, ClaimResult{
 			ID: c.ID, Sentence: c.Sentence, Basis: c.Basis, Predicted: c.Check.Predicted(), Observed: f.Observed,
 			Status: f.Status, Why: f.Why, AtSec: roundPtr(f.At), Objects: f.Objects, Samples: f.Samples, Detail: f.Detail,
+			Expected: expectedOrText(c.Check), Values: f.valuesOrText(), Unit: f.Unit,
 		})
 		for _, d := range f.Disagreements {
 			d.Claim = c.ID

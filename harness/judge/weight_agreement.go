@@ -101,6 +101,10 @@ func (c WeightAgreement) Predicted() string {
 		seconds(c.Limits.Write), seconds(c.Limits.Deliver), seconds(c.Limits.Answer))
 }
 
+func (c WeightAgreement) Expected() []series.Value {
+	return durations(c.Limits.Write, c.Limits.Deliver, c.Limits.Answer)
+}
+
 func (c WeightAgreement) Eval(set *series.Set) (Finding, error) {
 	for _, name := range c.Series() {
 		if _, _, early, err := resolveSeries(set, name, c.Window); err != nil || early != nil {
@@ -138,7 +142,7 @@ type agreementEvaluator struct {
 }
 
 func (w *agreementEvaluator) finding() Finding {
-	f := Finding{Status: Held, Observed: fmt.Sprintf("agree throughout, %d requests", w.due), Samples: int(w.due)}
+	f := Finding{Status: Held, Observed: fmt.Sprintf("agree throughout, %d requests", w.due), Values: Counts(w.due), Samples: int(w.due)}
 	sortByTime(w.out)
 	f.Disagreements = w.out
 	unexplained := 0
@@ -153,6 +157,10 @@ func (w *agreementEvaluator) finding() Finding {
 	}
 	if n := len(w.out); n > 0 {
 		f.Observed = fmt.Sprintf("%s, %d unexplained", disagreementCount(n), unexplained)
+		f.Values = Numbers(n, unexplained)
+		if n == 1 { // an isolated disagreement is a category of its own in comparisons
+			f.Values[0] = series.Text("isolated")
+		}
 	}
 	if unexplained > 0 {
 		return f // a watch gap would have been reported as the cause, so none overlaps

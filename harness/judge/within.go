@@ -20,6 +20,8 @@ func (c Within) Predicted() string {
 	return fmt.Sprintf("%s to %s", seconds(c.Min), seconds(c.Max))
 }
 
+func (c Within) Expected() []series.Value { return durations(c.Min, c.Max) }
+
 func (c Within) Eval(set *series.Set) (Finding, error) {
 	from, in, early, err := resolveSeries(set, c.From.Series, c.Window)
 	if err != nil || early != nil {
@@ -39,7 +41,7 @@ func (c Within) Eval(set *series.Set) (Finding, error) {
 		return checkGaps(set, in, true, f, c.Series()...), nil
 	}
 	took := b.T - a.T
-	f := Finding{Status: Held, Observed: seconds(took), Samples: 2}.at(b)
+	f := Finding{Status: Held, Observed: seconds(took), Values: durations(took), Unit: Seconds, Samples: 2}.at(b)
 	if took < c.Min || took > c.Max {
 		f.Status = Broken
 		f.Why = fmt.Sprintf("it took %s", seconds(took))

@@ -157,8 +157,9 @@ func (u *RolloutUpdate) simulate(rules rollouts.Rules) []int {
 // subsequenceCheck checks that the observed weights are a subsequence of the predicted ones.
 type subsequenceCheck []int
 
-func (a subsequenceCheck) Predicted() string { return formatWeights(a) }
-func (a subsequenceCheck) Series() []string  { return []string{WeightSeries} }
+func (a subsequenceCheck) Predicted() string        { return formatWeights(a) }
+func (a subsequenceCheck) Expected() []series.Value { return judge.Numbers(a...) }
+func (a subsequenceCheck) Series() []string         { return []string{WeightSeries} }
 
 func (a subsequenceCheck) Eval(set *series.Set) (judge.Finding, error) {
 	s, err := set.Get(WeightSeries)
@@ -179,6 +180,6 @@ func (a subsequenceCheck) Eval(set *series.Set) (judge.Finding, error) {
 				fmt.Sprintf("the model does not come to %s: is the manifest that of the time?", formatWeights(observed))
 		}
 	}
-	f.Observed = formatWeights(observed)
+	f.Observed, f.Values = formatWeights(observed), judge.Numbers(observed...)
 	return f, nil
 }

@@ -2,9 +2,7 @@ package compare
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
@@ -21,15 +19,14 @@ func (c *pairComparer) claims() {
 		d.Sentence = append(slices.Clone(a), b...)[0].Sentence
 		c.noteUnreliable(Claim, id, claimStatuses(a), claimStatuses(b))
 		switch {
-		case d.A.Predicted != d.B.Predicted:
+		case !samePrediction(a, b):
 			d.Basis, d.Known = BasisModel, all(claimStatuses(a), judge.Held) && all(claimStatuses(b), judge.Held)
 			c.add(d)
 		case opposed(claimStatuses(a), claimStatuses(b)):
 			d.Basis = BasisModel
 			c.add(d)
-		case matchesExactly(a) && matchesExactly(b): // both sides match the same prediction
 		default:
-			c.compareTexts(d, observations(a), observations(b))
+			c.compareObservations(d, conclusive(a), conclusive(b))
 		}
 	}
 }
@@ -154,105 +151,76 @@ func (c *pairComparer) noteUnreliable(kind Kind, id string, a, b []judge.Status)
 	}
 }
 
-// matchesExactly reports whether every run observed exactly the predicted value, which leaves no
-// random variation to compare. "exactly 2 pods" matches "2 pods".
-func matchesExactly(rs []judge.ClaimResult) bool {
-	plain := strings.NewReplacer("exactly ", "")
-	return len(rs) > 0 && !slices.ContainsFunc(rs, func(r judge.ClaimResult) bool {
-		return r.Status != judge.Held || plain.Replace(r.Predicted) != plain.Replace(r.Observed)
-	})
+// samePrediction reports whether both sides make the claim and predict the same values.
+func samePrediction(a, b []judge.ClaimResult) bool {
+	return len(a) > 0 && len(b) > 0 && slices.EqualFunc(a[0].Expected, b[0].Expected, sameValue)
 }
 
-// observations returns the observed values of the conclusive runs.
-func observations(rs []judge.ClaimResult) []string {
-	var out []string
-	for _, r := range rs {
-		if r.Status != judge.Inconclusive {
-			out = append(out, r.Observed)
+// sameValue compares values to six significant digits, because ratios have rounding errors.
+func sameValue(a, b series.Value) bool { return a.String() == b.String() }
+
+func conclusive(rs []judge.ClaimResult) []judge.ClaimResult {
+	return slices.DeleteFunc(slices.Clone(rs), func(r judge.ClaimResult) bool { return r.Status == judge.Inconclusive })
+}
+
+// compareObservations compares the observed values of a claim. Observations that differ in one
+// number are compared numerically, and those that differ in length or in a name are compared as
+// categories. Those that differ in several numbers, such as a share and its interval, are not
+// compared; the claim's status covers them.
+func (c *pairComparer) compareObservations(d Difference, a, b []judge.ClaimResult) {
+	if len(a) == 0 || len(b) == 0 {
+		return
+	}
+	pooled := slices.Concat(a, b)
+	if !allMatch(pooled, func(x, y series.Value) bool { return x.Text == y.Text }) {
+		c.compareCategories(d, a, b)
+		return
+	}
+	var differing []int
+	for i, first := range a[0].Values {
+		if slices.ContainsFunc(pooled, func(r judge.ClaimResult) bool { return !sameValue(r.Values[i], first) }) {
+			differing = append(differing, i)
 		}
 	}
-	return out
+	if len(differing) == 1 {
+		c.compareNumbers(d, numbersAt(a, differing[0]), numbersAt(b, differing[0]), a[0].Unit)
+	}
 }
 
-// numeral matches a number in a text.
-var numeral = regexp.MustCompile(`\d+(?:\.\d+)?`)
-
-// compareTexts compares observed values that the model does not predict exactly. Texts that differ
-// in one number are compared numerically, and texts that differ in wording are compared as strings.
-// Texts that differ in several numbers, such as a share and its interval, are not compared; the
-// claim's status covers them.
-func (c *pairComparer) compareTexts(d Difference, a, b []string) {
-	pooled := slices.Concat(a, b)
-	if len(a) == 0 || len(b) == 0 || same(pooled) {
-		return
-	}
-	shape := make([]string, len(pooled))
-	for i, text := range pooled {
-		shape[i] = numeral.ReplaceAllString(text, "#")
-	}
-	if !same(shape) {
-		c.compareWords(d, a, b)
-		return
-	}
-	at, ok := onlyDifferingNumber(pooled)
-	if !ok {
-		return
-	}
-	unit := ""
-	if strings.Contains(shape[0], "# s") {
-		unit = seconds
-	}
-	c.compareNumbers(d, pick(a, at), pick(b, at), unit)
+// allMatch reports whether the observed values of all runs match, element by element.
+func allMatch(rs []judge.ClaimResult, match func(a, b series.Value) bool) bool {
+	return !slices.ContainsFunc(rs, func(r judge.ClaimResult) bool { return !slices.EqualFunc(r.Values, rs[0].Values, match) })
 }
 
-// compareWords compares texts as strings. They are a difference only if each side is consistent;
-// otherwise they are recorded as a variation.
-func (c *pairComparer) compareWords(d Difference, a, b []string) {
-	if d.separated = same(a) && same(b); d.separated {
+// compareCategories reports a difference if each side is consistent, and otherwise a variation.
+func (c *pairComparer) compareCategories(d Difference, a, b []judge.ClaimResult) {
+	d.separated = true
+	for i, rs := range [][]judge.ClaimResult{a, b} {
+		if !allMatch(rs, sameValue) {
+			d.separated = false
+			c.Varies = append(c.Varies, Variation{Side: []string{"A", "B"}[i], Kind: d.Kind, Of: d.Of, What: claimSummary(rs).Observed})
+		}
+	}
+	if d.separated {
 		d.p = stats.MinPValue(len(a), len(b))
-	} else {
-		c.noteVariation(d.Kind, d.Of, a, b)
 	}
 	c.add(d)
-}
-
-// noteVariation records texts that differ between the runs of one side.
-func (c *pairComparer) noteVariation(kind Kind, of string, a, b []string) {
-	if !same(a) {
-		c.Varies = append(c.Varies, Variation{Side: "A", Kind: kind, Of: of, What: joinDistinct(a)})
-	}
-	if !same(b) {
-		c.Varies = append(c.Varies, Variation{Side: "B", Kind: kind, Of: of, What: joinDistinct(b)})
-	}
 }
 
 func same(values []string) bool {
 	return !slices.ContainsFunc(values, func(v string) bool { return v != values[0] })
 }
 
-// onlyDifferingNumber returns the index of the number that differs between the texts, if exactly
-// one does.
-func onlyDifferingNumber(texts []string) (at int, ok bool) {
-	first, found := numeral.FindAllString(texts[0], -1), 0
-	for i := range first {
-		if slices.ContainsFunc(texts, func(text string) bool { return numeral.FindAllString(text, -1)[i] != first[i] }) {
-			at = i
-			found++
-		}
-	}
-	return at, found == 1
-}
-
-func pick(texts []string, at int) []float64 {
-	out := make([]float64, len(texts))
-	for i, text := range texts {
-		out[i], _ = strconv.ParseFloat(numeral.FindAllString(text, -1)[at], 64)
+func numbersAt(rs []judge.ClaimResult, at int) []float64 {
+	out := make([]float64, len(rs))
+	for i, r := range rs {
+		out[i] = r.Values[at].Num
 	}
 	return out
 }
 
 // seconds is the unit of durations.
-const seconds = "s"
+const seconds = judge.Seconds
 
 // timeResolution is the precision of Reckon's watches, timers and scripts, in seconds. Smaller
 // shifts are ignored.
@@ -299,7 +267,7 @@ func (c *pairComparer) guard(id string, a, b []judge.GuardResult) {
 	d.Worse = shift.Median > 0 || all(guardStatuses(a), judge.Held) && all(guardStatuses(b), judge.Broken)
 	d.Better = !d.Worse && shift.Median < 0
 	switch {
-	case d.A.Predicted != d.B.Predicted:
+	case !sameExpectedWorst(a[0].Expected, b[0].Expected):
 		d.Basis, d.Known = BasisModel, withinPrediction(a) && withinPrediction(b)
 		c.add(d)
 	case opposed(guardStatuses(a), guardStatuses(b)):
@@ -309,6 +277,10 @@ func (c *pairComparer) guard(id string, a, b []judge.GuardResult) {
 	default:
 		c.compareNumbers(d, worst, then, a[0].Unit)
 	}
+}
+
+func sameExpectedWorst(a, b *float64) bool {
+	return a == b || a != nil && b != nil && number(*a) == number(*b)
 }
 
 func guardIDs(a, b []JudgedRun) []string {

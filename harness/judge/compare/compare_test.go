@@ -40,7 +40,8 @@ func (lines seriesList) run(t *testing.T, shift float64) compare.JudgedRun {
 			}
 			r.Prediction.Claims = append(r.Prediction.Claims, judge.Claim{ID: words[1], Check: check})
 			r.Verdict.Claims = append(r.Verdict.Claims,
-				judge.ClaimResult{ID: words[1], Predicted: words[2], Observed: words[3], Status: judge.Status(words[4])})
+				judge.ClaimResult{ID: words[1], Predicted: words[2], Observed: words[3], Status: judge.Status(words[4]),
+					Expected: judge.Texts(words[2]), Values: []series.Value{value(words[3])}})
 		case words[0] == "guard":
 			g := judge.GuardResult{ID: words[1], Series: words[1], Limit: 1, Status: judge.Status(words[4])}
 			if v, err := strconv.ParseFloat(words[2], 64); err == nil {
@@ -98,11 +99,15 @@ func fact(at float64, f recording.Record) recording.Record {
 
 func state(name string) series.Definition {
 	return series.Definition{Name: name, Object: &series.FromObject{Resource: name, Value: func(v *series.View) (series.Value, bool) {
-		if n, err := strconv.ParseFloat(v.Message, 64); err == nil {
-			return series.Number(n), true
-		}
-		return series.Text(v.Message), true
+		return value(v.Message), true
 	}}}
+}
+
+func value(text string) series.Value {
+	if n, err := strconv.ParseFloat(text, 64); err == nil {
+		return series.Number(n)
+	}
+	return series.Text(text)
 }
 
 // times returns n repetitions of a run, each slightly later than the previous one.
@@ -183,6 +188,19 @@ func TestSides(t *testing.T) {
 			b:    append(times(t, 2, "claim c 1 1 held about weight"), times(t, 1, "claim c 1 2 broken about weight")...),
 			want: "~ claim c in B: held in 2 of 3, broken in 1 of 3 (unsure)",
 		},
+		"other words for the same values": {
+			a: observing(times(t, 4, "claim c soon fast held about weight"), judge.Seconds, 1),
+			b: observing(times(t, 4, "claim c early quick held about weight"), judge.Seconds, 1),
+		},
+		"a measurement whose text has no number": {
+			a:    observing(times(t, 4, "claim c soon fast held about weight"), "", 1),
+			b:    observing(times(t, 4, "claim c soon slow held about weight"), "", 1.01),
+			want: "claim c: fast | slow (runs)",
+		},
+		"a duration that differs by less than the resolution": {
+			a: observing(times(t, 4, "claim c soon fast held about weight"), judge.Seconds, 1),
+			b: observing(times(t, 4, "claim c soon slow held about weight"), judge.Seconds, 1.01),
+		},
 		"a guard that is worse, as both models say": {
 			a:    times(t, 1, "guard load 10 10 broken"),
 			b:    times(t, 1, "guard load 20 20 broken"),
@@ -231,6 +249,15 @@ func TestSides(t *testing.T) {
 			}
 		})
 	}
+}
+
+// observing gives the first claim of each run the same prediction and the observed value v.
+func observing(runs []compare.JudgedRun, unit string, v float64) []compare.JudgedRun {
+	for _, r := range runs {
+		c := &r.Verdict.Claims[0]
+		c.Expected, c.Values, c.Unit = judge.Floats(0, 10), judge.Floats(v), unit
+	}
+	return runs
 }
 
 func steps(t *testing.T, seconds ...float64) []compare.JudgedRun {

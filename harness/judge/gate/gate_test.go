@@ -121,6 +121,11 @@ func (s *side) addResult(t *testing.T, what, rest string) {
 		switch parts := strings.Split(rest, " | "); what {
 		case "claim":
 			claim := judge.ClaimResult{ID: parts[0], Predicted: parts[1], Observed: parts[2], Status: judge.Status(parts[3])}
+			claim.Expected, claim.Values = judge.Texts(parts[1]), judge.Texts(parts[2])
+			amount, unit, _ := strings.Cut(parts[2], " ")
+			if n, err := strconv.ParseFloat(amount, 64); err == nil && (unit == "" || unit == judge.Seconds) {
+				claim.Values, claim.Unit = judge.Floats(n), unit
+			}
 			if len(parts) > 4 {
 				claim.Detail = &judge.Table{Title: parts[4]}
 			}

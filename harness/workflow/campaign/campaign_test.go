@@ -292,3 +292,15 @@ func TestAManifestOfAnotherFormatIsRefused(t *testing.T) {
 		t.Errorf("error %v", err)
 	}
 }
+
+func TestRewordedVerdictIsKept(t *testing.T) {
+	t.Parallel()
+	results := t.TempDir()
+	held := begin(t, results)
+	rewrite(t, add(t, results, held, "1", engine.VerdictFile, engine.RecordingFile), engine.VerdictFile, func(text []byte) []byte {
+		return bytes.ReplaceAll(text, []byte(" → "), []byte(", then "))
+	})
+	if done, _, err := held.Progress(results); err != nil || len(done) != 1 {
+		t.Errorf("%d runs are done: %v", len(done), err)
+	}
+}

@@ -142,7 +142,17 @@ func compact(raw json.RawMessage) string {
 func predictionsDiffer(cell string, then, now PredictionSummary) []string {
 	of := "cell " + cell + ": "
 	out := changes(of+"the ", map[string]string{"model": then.Model}, map[string]string{"model": now.Model})
-	out = append(out, changes(of+"the prediction of claim ", then.Claims, now.Claims)...)
+	was, is := maps.Clone(then.Claims), maps.Clone(now.Claims)
+	for id, old := range then.Digests { // digests decide where both sides have one, and texts elsewhere
+		switch current, ok := now.Digests[id]; {
+		case ok && current == old:
+			delete(was, id)
+			delete(is, id)
+		case ok && was[id] == is[id]:
+			is[id] += " with other values"
+		}
+	}
+	out = append(out, changes(of+"the prediction of claim ", was, is)...)
 	return append(out, changes(of+"the prediction of guard ", then.Guards, now.Guards)...)
 }
 

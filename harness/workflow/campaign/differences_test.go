@@ -39,8 +39,20 @@ func TestCheckReportsDifferences(t *testing.T) {
 		}, want: "cell " + first + ": guard overload was not there and is 2"},
 		"the model": {change: changePrediction(func(k *campaign.PredictionSummary) { k.Model = "rollouts 1.8 as of yesterday" }),
 			want: "cell " + cell + ": the model was rollouts 1.8 as of yesterday and is rollouts 1.8.0-1.8.2"},
-		"a prediction": {change: changePrediction(func(k *campaign.PredictionSummary) { k.Claims["weights"] = "0 → 5" }),
+		"a prediction": {change: changePrediction(func(k *campaign.PredictionSummary) {
+			k.Claims["weights"], k.Digests["weights"] = "0 → 5", "other"
+		}),
 			want: "cell " + cell + ": the prediction of claim weights was 0 → 5 and is 0 → 100 → 0"},
+		"a reworded prediction": {change: changePrediction(func(k *campaign.PredictionSummary) { k.Claims["weights"] = "0, 100, 0" })},
+		"other values behind the same text": {change: changePrediction(func(k *campaign.PredictionSummary) { k.Digests["weights"] = "other" }),
+			want: "cell " + cell + ": the prediction of claim weights was 0 → 100 → 0 and is 0 → 100 → 0 with other values"},
+		"a digest that an earlier release stored": {change: changePrediction(func(k *campaign.PredictionSummary) {
+			k.Claims["weights"], k.Digests["weights"] = "0, 100, 0", "cb15c17d859f745b"
+		})},
+		"no digests and the same texts": {change: changePrediction(func(k *campaign.PredictionSummary) { k.Digests = nil })},
+		"no digests and another text": {change: changePrediction(func(k *campaign.PredictionSummary) {
+			k.Claims["weights"], k.Digests = "0 → 5", nil
+		}), want: "cell " + cell + ": the prediction of claim weights was 0 → 5 and is 0 → 100 → 0"},
 		"a claim that is gone": {change: changePrediction(func(k *campaign.PredictionSummary) { k.Claims["peace"] = "always" }),
 			want: "cell " + cell + ": the prediction of claim peace was always and is not there"},
 	} {

@@ -101,7 +101,7 @@ func LoadDurations(results string) *DurationHistory {
 		if err != nil {
 			continue
 		}
-		if _, v, err := readVerdict(dir); err == nil && IsFinal(v.Outcome) {
+		if v, err := readVerdict(dir); err == nil && IsFinal(v.Outcome) {
 			d.Add(p.Cell, time.Duration(v.LastedSec*float64(time.Second)))
 		}
 	}

@@ -1,11 +1,14 @@
 package campaign
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"strconv"
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
@@ -16,6 +19,9 @@ type PredictionSummary struct {
 	Model string `json:"model"`
 	// Claims maps claim IDs to predicted values.
 	Claims map[string]string `json:"claims"`
+	// Digests maps claim IDs to a digest of the predicted data, which does not depend on wording.
+	// It has no entry for a check that provides only a text. Earlier releases did not store it.
+	Digests map[string]string `json:"digests,omitempty"`
 	// Guards maps guard IDs to their limit and predicted worst value.
 	Guards map[string]string `json:"guards,omitempty"`
 }
@@ -35,9 +41,12 @@ func SummarizePrediction(c plan.Cell) (PredictionSummary, error) {
 }
 
 func summarize(p judge.Prediction) PredictionSummary {
-	k := PredictionSummary{Model: p.Model, Claims: map[string]string{}, Guards: map[string]string{}}
+	k := PredictionSummary{Model: p.Model, Claims: map[string]string{}, Digests: map[string]string{}, Guards: map[string]string{}}
 	for _, c := range p.Claims {
 		k.Claims[c.ID] = c.Check.Predicted()
+		if values, ok := judge.Expected(c.Check); ok {
+			k.Digests[c.ID] = digest(values)
+		}
 	}
 	for _, g := range p.Guards {
 		worst := "no value"
@@ -47,6 +56,15 @@ func summarize(p judge.Prediction) PredictionSummary {
 		k.Guards[g.ID] = fmt.Sprintf("limit %s, worst %s", number(g.Limit), worst)
 	}
 	return k
+}
+
+// digest hashes values. Stored campaigns depend on the encoding, so it must not change.
+func digest(values []series.Value) string {
+	h := sha256.New()
+	for _, v := range values {
+		fmt.Fprintf(h, "%.6g %q\n", v.Num, v.Text)
+	}
+	return hex.EncodeToString(h.Sum(nil)[:8])
 }
 
 func number(v float64) string { return strconv.FormatFloat(v, 'g', -1, 64) }

@@ -1,13 +1,13 @@
 package campaign
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
@@ -107,7 +107,7 @@ func (m *Manifest) Recordings(results string) ([]engine.RunDir, error) {
 // verdict, or else "".
 func selectRun(dirs []engine.RunDir) (out engine.RunDir) {
 	for _, dir := range dirs {
-		if _, v, err := readVerdict(dir); err == nil {
+		if v, err := readVerdict(dir); err == nil {
 			if out = dir; IsFinal(v.Outcome) {
 				break
 			}
@@ -145,7 +145,7 @@ func findCompleted(dirs []engine.RunDir) (run *CompletedRun, again string, err e
 }
 
 func checkRun(dir engine.RunDir) (run *CompletedRun, again string, err error) {
-	text, v, err := readVerdict(dir)
+	v, err := readVerdict(dir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, "it was interrupted, or its verdict could not be written", nil
@@ -160,11 +160,7 @@ func checkRun(dir engine.RunDir) (run *CompletedRun, again string, err error) {
 	if err != nil {
 		return nil, fmt.Sprintf("its recording cannot be judged: %v", err), nil
 	}
-	var now bytes.Buffer
-	if err := report.JSON(&now, r.Verdict); err != nil {
-		return nil, "", err
-	}
-	if !bytes.Equal(text, now.Bytes()) {
+	if !sameResults(v, r.Verdict) {
 		return nil, "", &verdictChangedError{dir}
 	}
 	if err := completeReports(dir, r); err != nil {
@@ -172,6 +168,21 @@ func checkRun(dir engine.RunDir) (run *CompletedRun, again string, err error) {
 	}
 	return &CompletedRun{Dir: dir, Report: withoutSeries(r)}, "", nil
 }
+
+// sameResults reports whether two verdicts on one recording agree in everything that decides a
+// result. It ignores texts, which a later release may reword.
+func sameResults(a, b judge.Verdict) bool {
+	return a.Outcome == b.Outcome && a.Gate == b.Gate && a.Facts == b.Facts &&
+		slices.EqualFunc(a.Claims, b.Claims, func(x, y judge.ClaimResult) bool {
+			return x.ID == y.ID && x.Status == y.Status && x.Samples == y.Samples
+		}) &&
+		slices.EqualFunc(a.Guards, b.Guards, func(x, y judge.GuardResult) bool {
+			return x.ID == y.ID && x.Status == y.Status && x.Limit == y.Limit && x.AboveSec == y.AboveSec &&
+				sameNumber(x.Expected, y.Expected) && sameNumber(x.Worst, y.Worst)
+		})
+}
+
+func sameNumber(a, b *float64) bool { return a == b || a != nil && b != nil && *a == *b }
 
 func withoutSeries(r report.RunData) report.RunData {
 	r.Course = report.Sparkline(r)
@@ -186,13 +197,13 @@ func (e *verdictChangedError) Error() string {
 	return fmt.Sprintf("today's models give another verdict on %s, as `reckon judge` shows", e.dir)
 }
 
-func readVerdict(dir engine.RunDir) ([]byte, judge.Verdict, error) {
+func readVerdict(dir engine.RunDir) (judge.Verdict, error) {
 	var v judge.Verdict
 	text, err := bounded.ReadFile(dir.File(engine.VerdictFile), engine.MaxJSONSize)
 	if err != nil {
-		return nil, v, err
+		return v, err
 	}
-	return text, v, json.Unmarshal(text, &v)
+	return v, json.Unmarshal(text, &v)
 }
 
 // completeReports writes the reports if a run was killed before it wrote all of them.
@@ -254,7 +265,7 @@ func (m *Manifest) StoredVerdicts(results string) ([]judge.Verdict, error) {
 func selectVerdict(dirs []engine.RunDir) judge.Verdict {
 	var out judge.Verdict
 	for _, dir := range dirs {
-		if _, v, err := readVerdict(dir); err == nil && !IsFinal(out.Outcome) {
+		if v, err := readVerdict(dir); err == nil && !IsFinal(out.Outcome) {
 			out = v
 		}
 	}

@@ -21,6 +21,8 @@ import (
 type Overrides struct {
 	// Set overrides parameters in every scenario that has them. Each entry is "name=YAML value".
 	Set []string `json:"set,omitempty"`
+	// SetBy maps a parameter in Set to the flag that error messages name, if that is not --set.
+	SetBy map[string]string `json:"-"`
 	// Rollout is the path of the Rollout manifest to test.
 	Rollout string `json:"rollout,omitempty"`
 	// Deployment and StatefulSet are the paths of the manifests to test for those kinds.
@@ -84,13 +86,17 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 	}
 	for _, kv := range o.Set {
 		key, value, ok := strings.Cut(kv, "=")
-		if err := checkPair("--set "+kv, ok, key, "parameter", "PARAMETER=VALUE", params); err != nil {
+		flag := "--set " + kv
+		if name := o.SetBy[key]; name != "" {
+			flag = name + " " + value
+		}
+		if err := checkPair(flag, ok, key, "parameter", "PARAMETER=VALUE", params); err != nil {
 			return w, err
 		}
 		if value == "-" { // "-" means standard input, but YAML would parse it as a list
 			value = strconv.Quote(value)
 		}
-		doc, err := strictyaml.ParseValue("--set "+kv, key, value)
+		doc, err := strictyaml.ParseValue(flag, key, value)
 		if err != nil {
 			return w, err
 		}

@@ -2,7 +2,6 @@ package upgrade
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -130,13 +129,9 @@ func (f *Gate) planUpgrade(beside *drills.Drill) (*plan.Plan, error) {
 		d.Spec.Cluster.Kubernetes = beside.Spec.Cluster.Kubernetes
 	}
 	if f.Fleet != "" {
-		o.Set = append(o.Set, "fleet="+f.Fleet)
+		o.Set, o.SetBy = append(o.Set, "fleet="+f.Fleet), map[string]string{"fleet": "--fleet"}
 	}
-	p, err := plan.New(d, o)
-	if err != nil && f.Fleet != "" { // name the flag that the user typed
-		err = errors.New(strings.Replace(err.Error(), "--set fleet=", "--fleet ", 1))
-	}
-	return p, err
+	return plan.New(d, o)
 }
 
 // intermediateReleases returns the latest known Kubernetes release of each minor version between

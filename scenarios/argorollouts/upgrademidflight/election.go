@@ -3,6 +3,7 @@ package upgrademidflight
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -89,7 +90,8 @@ func markBroken(f judge.Finding, p series.Point, format string, args ...any) jud
 // leaderOrderCheck checks that the old controller holds the Lease first and the new one second.
 type leaderOrderCheck struct{ in series.Window }
 
-func (leaderOrderCheck) Predicted() string { return "1 → 2" }
+func (leaderOrderCheck) Predicted() string        { return "1 → 2" }
+func (leaderOrderCheck) Expected() []series.Value { return judge.Texts("1", "2") }
 func (leaderOrderCheck) Series() []string {
 	return []string{seriesHolder, seriesIdentity(1), seriesIdentity(2)}
 }
@@ -125,13 +127,13 @@ func (c leaderOrderCheck) Eval(set *series.Set) (judge.Finding, error) {
 		}
 		held = append(held, n)
 	}
-	f := judge.Finding{Status: judge.Held, Observed: strings.Join(held, " → "), Samples: len(changes)}
+	f := judge.Finding{Status: judge.Held, Observed: strings.Join(held, " → "), Values: judge.Texts(held...), Samples: len(changes)}
 	for _, g := range set.GapsOf(holder.Resources, in) {
 		if !g.Lossless {
 			return judge.Inconclusivef("the %s was cut from %s to %s, which could hide a leader", g.Source(), g.From, g.To), nil
 		}
 	}
-	if f.Observed != c.Predicted() {
+	if !slices.Equal(f.Values, c.Expected()) {
 		return markBroken(f, changes[len(changes)-1], "the lease was held by %s", f.Observed), nil
 	}
 	return f, nil
@@ -150,6 +152,11 @@ const (
 func (leaderGapCheck) Predicted() string {
 	return fmt.Sprintf("%.1f s to %.1f s", minLeaderGap.Seconds(), maxLeaderGap.Seconds())
 }
+
+func (leaderGapCheck) Expected() []series.Value {
+	return judge.Rounded(1, minLeaderGap.Seconds(), maxLeaderGap.Seconds())
+}
+
 func (leaderGapCheck) Series() []string { return []string{seriesLeads(2)} }
 
 func (c leaderGapCheck) Eval(set *series.Set) (judge.Finding, error) {
@@ -170,6 +177,7 @@ func (c leaderGapCheck) Eval(set *series.Set) (judge.Finding, error) {
 	p := leads.Points[0]
 	took := p.T - step.Begin
 	f := judge.Finding{Status: judge.Held, Observed: fmt.Sprintf("%.1f s", took.Seconds()), Samples: 2}
+	f.Values, f.Unit = judge.Rounded(1, took.Seconds()), judge.Seconds
 	at := p.T
 	f.At = &at
 	if took < minLeaderGap || took > maxLeaderGap {
@@ -184,12 +192,14 @@ type leaderWritesCheck struct {
 	end string
 }
 
-func (leaderWritesCheck) Predicted() string { return "all by the leader" }
+func (leaderWritesCheck) Predicted() string        { return "all by the leader" }
+func (leaderWritesCheck) Expected() []series.Value { return nil }
 func (leaderWritesCheck) Series() []string {
 	return []string{seriesWrote(1), seriesWrote(2), seriesLeads(1), seriesLeads(2)}
 }
 
 func (c leaderWritesCheck) Eval(set *series.Set) (judge.Finding, error) {
+	var writes []series.Value
 	in, ok := set.Resolve(c.in)
 	end := set.Step(c.end)
 	if !ok || end == nil || !end.Ended {
@@ -216,12 +226,13 @@ func (c leaderWritesCheck) Eval(set *series.Set) (judge.Finding, error) {
 		}
 		total += len(points)
 		texts = append(texts, fmt.Sprintf("%d by %d", len(points), n))
+		writes = append(writes, judge.Numbers(len(points), n)...)
 		for _, p := range points {
 			if !lead.Contains(p.T) {
-				f := judge.Finding{Observed: strings.Join(texts, ", "), Samples: total}
+				f := judge.Finding{Observed: strings.Join(texts, ", "), Values: writes, Samples: total}
 				return markBroken(f, p, "controller %d wrote while it did not lead: %s", n, p.Value.Text), nil
 			}
 		}
 	}
-	return judge.Finding{Status: judge.Held, Observed: strings.Join(texts, ", "), Samples: total}, nil
+	return judge.Finding{Status: judge.Held, Observed: strings.Join(texts, ", "), Values: writes, Samples: total}, nil
 }

@@ -20,7 +20,7 @@ type tally struct {
 }
 
 func (t *tally) finding(total int) judge.Finding {
-	f := judge.Finding{Status: judge.Held, Observed: fmt.Sprintf("%d of %d", t.held, total),
+	f := judge.Finding{Status: judge.Held, Observed: fmt.Sprintf("%d of %d", t.held, total), Values: judge.Numbers(t.held, total),
 		Samples: t.held + len(t.broken), Objects: t.refs}
 	switch {
 	case len(t.broken) > 0:
@@ -60,6 +60,11 @@ type idleCheck struct{ *predictor }
 func (c idleCheck) Predicted() string {
 	return fmt.Sprintf("%d of %d", c.tested(), len(c.predictions))
 }
+
+func (c idleCheck) Expected() []series.Value {
+	return judge.Numbers(c.tested(), len(c.predictions))
+}
+
 func (idleCheck) Series() []string { return []string{seriesPhase} }
 
 func (c idleCheck) Eval(set *series.Set) (judge.Finding, error) {
@@ -104,6 +109,10 @@ func (c crdAcceptanceCheck) Predicted() string {
 	}
 	return "all"
 }
+
+func (c crdAcceptanceCheck) Expected() []series.Value {
+	return judge.Numbers(min(1, len(c.untested())))
+}
 func (crdAcceptanceCheck) Series() []string { return []string{bulkapply.SeriesRejected} }
 
 func (c crdAcceptanceCheck) Eval(set *series.Set) (judge.Finding, error) {
@@ -122,7 +131,7 @@ func (c crdAcceptanceCheck) Eval(set *series.Set) (judge.Finding, error) {
 	if len(lines) == 0 {
 		return judge.Finding{Status: judge.Held, Observed: "all", Samples: 1}, nil
 	}
-	return judge.Finding{Status: judge.Broken, Observed: fmt.Sprintf("%d rejected", len(lines)),
+	return judge.Finding{Status: judge.Broken, Observed: fmt.Sprintf("%d rejected", len(lines)), Values: judge.Numbers(len(lines)),
 		Why: bulkapply.ListNames(lines), Samples: len(lines)}, nil
 }
 
@@ -137,7 +146,11 @@ func (c effectCheck) Predicted() string {
 	if len(c.of) == 1 {
 		return c.of[0].predicted(c.upgradeIndex)
 	}
-	return summarizePredictions(c.of, c.upgradeIndex)
+	return formatCounts(countPredictions(c.of, c.upgradeIndex))
+}
+
+func (c effectCheck) Expected() []series.Value {
+	return judge.NamedCounts(countPredictions(c.of, c.upgradeIndex))
 }
 
 func (effectCheck) Series() []string {
@@ -159,14 +172,13 @@ func (c rolloutPrediction) predicted(upgradeIndex int) string {
 	return string(c.effects[upgradeIndex].Effect)
 }
 
-// summarizePredictions counts the predicted effects, as in "20 untouched, 3 redeployed, 1 not
-// tested".
-func summarizePredictions(of []rolloutPrediction, upgradeIndex int) string {
+// countPredictions counts the Rollouts with each predicted effect.
+func countPredictions(of []rolloutPrediction, upgradeIndex int) map[string]int {
 	n := map[string]int{}
 	for _, c := range of {
 		n[c.predicted(upgradeIndex)]++
 	}
-	return formatCounts(n)
+	return n
 }
 
 func formatCounts(n map[string]int) string {
@@ -186,7 +198,7 @@ func (c effectCheck) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	f := t.finding(len(c.of))
 	if len(c.of) == 1 {
-		f.Observed = last
+		f.Observed, f.Values = last, judge.Texts(last)
 	}
 	return f, nil
 }
@@ -226,8 +238,15 @@ type summaryCheck struct {
 	upgradeIndex int
 }
 
-func (c summaryCheck) Predicted() string { return summarizePredictions(c.predictions, c.upgradeIndex) }
-func (summaryCheck) Series() []string    { return effectCheck{}.Series() }
+func (c summaryCheck) Predicted() string {
+	return formatCounts(countPredictions(c.predictions, c.upgradeIndex))
+}
+
+func (c summaryCheck) Expected() []series.Value {
+	return judge.NamedCounts(countPredictions(c.predictions, c.upgradeIndex))
+}
+
+func (summaryCheck) Series() []string { return effectCheck{}.Series() }
 
 func (c summaryCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.Resolve(c.window(c.upgrades[c.upgradeIndex]))
@@ -253,7 +272,7 @@ func (c summaryCheck) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	detail.Rows = append(detail.Rows, unclear...)
 	f := t.finding(len(c.predictions))
-	f.Observed = formatCounts(n)
+	f.Observed, f.Values = formatCounts(n), judge.NamedCounts(n)
 	detail.Title = fmt.Sprintf("Rollouts, %s: %s", c.upgrades[c.upgradeIndex].step("by"), f.Observed)
 	f.Detail = detail
 	return f, nil
@@ -265,8 +284,9 @@ type writeCountCheck struct {
 	upgradeIndex int
 }
 
-func (writeCountCheck) Predicted() string { return fmt.Sprintf("at most %d", maxIdleWrites) }
-func (writeCountCheck) Series() []string  { return []string{seriesWrites} }
+func (writeCountCheck) Predicted() string        { return fmt.Sprintf("at most %d", maxIdleWrites) }
+func (writeCountCheck) Expected() []series.Value { return judge.Numbers(maxIdleWrites) }
+func (writeCountCheck) Series() []string         { return []string{seriesWrites} }
 
 func (c writeCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.Resolve(c.window(c.upgrades[c.upgradeIndex]))
@@ -290,7 +310,7 @@ func (c writeCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	f := t.finding(total)
 	if f.Status != judge.Inconclusive {
-		f.Observed = fmt.Sprintf("at most %d", maxWrites)
+		f.Observed, f.Values = fmt.Sprintf("at most %d", maxWrites), judge.Numbers(maxWrites)
 	}
 	return f, nil
 }

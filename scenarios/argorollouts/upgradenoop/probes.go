@@ -2,7 +2,6 @@ package upgradenoop
 
 import (
 	"fmt"
-	"slices"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
@@ -38,23 +37,40 @@ func (k *predictor) probe(set *series.Set, step string, holds func(c rolloutPred
 // degradedSuffix returns a qualifier for the prediction text if the last release treats any Rollout
 // as invalid.
 func (k *predictor) degradedSuffix() string {
-	if slices.ContainsFunc(k.predictions, func(c rolloutPrediction) bool { return c.final.Invalid() }) {
+	if k.degraded() > 0 {
 		return ", but the degraded"
 	}
 	return ""
 }
 
+// degraded counts the Rollouts that are predicted to end with an invalid spec.
+func (k *predictor) degraded() (n int) {
+	for _, c := range k.predictions {
+		if c.final.Invalid() {
+			n++
+		}
+	}
+	return n
+}
+
 // reapplyCheck checks that reapplying each manifest has the predicted effect.
 type reapplyCheck struct{ *predictor }
 
+func (c reapplyCheck) Expected() []series.Value { return judge.Numbers(c.predictedCounts()) }
+
 func (c reapplyCheck) Predicted() string {
+	untouched, restarted := c.predictedCounts()
+	return fmt.Sprintf("%d untouched, %d restarted", untouched, restarted)
+}
+
+func (c reapplyCheck) predictedCounts() (untouched, restarted int) {
 	n, tested := 0, c.tested()
 	for _, m := range c.predictions {
 		if m.onReapply.Why != "" && !m.isUntestable() {
 			n++
 		}
 	}
-	return fmt.Sprintf("%d untouched, %d restarted", tested-n, n)
+	return tested - n, n
 }
 func (reapplyCheck) Series() []string { return effectCheck{}.Series() }
 
@@ -69,8 +85,9 @@ func (c reapplyCheck) Eval(set *series.Set) (judge.Finding, error) {
 // scaleUpCheck checks that adding one replica creates one pod and no new revision.
 type scaleUpCheck struct{ *predictor }
 
-func (c scaleUpCheck) Predicted() string { return "1 pod more each" + c.degradedSuffix() }
-func (scaleUpCheck) Series() []string    { return effectCheck{}.Series() }
+func (c scaleUpCheck) Predicted() string        { return "1 pod more each" + c.degradedSuffix() }
+func (c scaleUpCheck) Expected() []series.Value { return judge.Numbers(c.degraded()) }
+func (scaleUpCheck) Series() []string           { return effectCheck{}.Series() }
 
 func (c scaleUpCheck) Eval(set *series.Set) (judge.Finding, error) {
 	return c.probe(set, stepScale, func(m rolloutPrediction, r *recordingIndex, in series.Interval) (string, bool) {
@@ -100,8 +117,9 @@ func (m InventoryEntry) oldReplicaSetsScaledCorrectly(l scaleDownCounts) bool {
 // promoteCheck checks that every Rollout ends Healthy after promotion.
 type promoteCheck struct{ *predictor }
 
-func (c promoteCheck) Predicted() string { return "all Healthy" + c.degradedSuffix() }
-func (promoteCheck) Series() []string    { return []string{seriesPhase, seriesHash, seriesStable} }
+func (c promoteCheck) Predicted() string        { return "all Healthy" + c.degradedSuffix() }
+func (c promoteCheck) Expected() []series.Value { return judge.Numbers(c.degraded()) }
+func (promoteCheck) Series() []string           { return []string{seriesPhase, seriesHash, seriesStable} }
 
 func (c promoteCheck) Eval(set *series.Set) (judge.Finding, error) {
 	return c.probe(set, stepPromote, func(m rolloutPrediction, r *recordingIndex, in series.Interval) (string, bool) {

@@ -62,7 +62,7 @@ func (k *predictor) unloadedRows() [][]string {
 // affectedTables lists the Rollouts that one upgrade affects, and advice for each cause.
 func (k *predictor) affectedTables(i int, l upgrade) []judge.Table {
 	touched := judge.Table{Title: fmt.Sprintf("Touched %s: %d of %d Rollouts (%s)", l.step("by"), len(k.affected(i)),
-		len(k.predictions), summarizePredictions(k.predictions, i))}
+		len(k.predictions), formatCounts(countPredictions(k.predictions, i)))}
 	if k.tested() == 0 {
 		touched.Title = fmt.Sprintf("Touched %s: not known, as no Rollout can be tested", l.step("by"))
 	}

@@ -313,6 +313,8 @@ func (u unusedReplicasCheck) Predicted() string {
 	return fmt.Sprintf("%.1f of %d on average", sum, len(u.nominal))
 }
 
+func (u unusedReplicasCheck) Expected() []series.Value { return judge.Floats(u.nominal...) }
+
 func (unusedReplicasCheck) Series() []string { return nil }
 
 // unusedProbabilities returns each new replica's probability of getting no connection, with nominal
@@ -357,7 +359,7 @@ func (u unusedReplicasCheck) Eval(set *series.Set) (judge.Finding, error) {
 	if len(chances) == 0 {
 		return judge.Inconclusivef("no replica came and went"), nil
 	}
-	f := judge.Finding{Status: judge.Held, Samples: len(chances),
+	f := judge.Finding{Status: judge.Held, Samples: len(chances), Values: judge.Numbers(empty, len(chances), int(total)),
 		Observed: fmt.Sprintf("%d of %d, which had %d connections together", empty, len(chances), total)}
 	if lower, upper := likelyRange(chances); empty < lower || empty > upper {
 		f.Status, f.Why = judge.Broken,

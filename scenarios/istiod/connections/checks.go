@@ -59,6 +59,7 @@ func (c curveCheck) compare(observed []connmodel.Observation, bands *connmodel.B
 	at := c.replay.window.From + out.Worst.At
 	f = judge.Finding{Status: judge.Held, Samples: len(observed), At: &at, Observed: fmt.Sprintf(
 		"%.1f sd off the model throughout, %.1f at most", out.Scatter, out.Distance)}
+	f.Values, f.Unit = judge.Rounded(1, out.Scatter, out.Distance), judge.Seconds // the distance depends on timing
 	if !out.Inside {
 		f.Status, f.Why = judge.Broken,
 			fmt.Sprintf("%d readings are %.2f standard deviations off throughout, and %.2f at most: %s was %s where the model has %s (99.9 %% of %d runs of it are at most %.2f and %.2f off)",
@@ -116,6 +117,9 @@ func (q scalarCheck) compare(set *series.Set, bands *connmodel.Bands) (f judge.F
 		model = fmt.Sprintf("from %s on, and in %d of %d runs not by the end", q.format(lower-from), sample.Missing, bands.Runs)
 	}
 	f = judge.Finding{Status: judge.Held, Samples: samples, Observed: cmp.Or(missing, q.format(value-from))}
+	if missing == "" {
+		f.Values, f.Unit = judge.Significant(4, value-from), q.unit
+	}
 	switch {
 	case missing != "" && sample.Missing > bands.Runs/rareOneIn: // some model runs have no value either
 	case missing != "":
@@ -168,6 +172,10 @@ func (l lifetimeCheck) Predicted() string {
 	return fmt.Sprintf("%.1f to %.1f s", l.life.Shortest().Seconds(), l.life.Longest().Seconds())
 }
 
+func (l lifetimeCheck) Expected() []series.Value {
+	return judge.Rounded(1, l.life.Shortest().Seconds(), l.life.Longest().Seconds())
+}
+
 func (l lifetimeCheck) Series() []string { return nil }
 
 // Eval checks all connections that got a GOAWAY from a replica that stayed up.
@@ -194,6 +202,7 @@ func (l lifetimeCheck) Eval(set *series.Set) (judge.Finding, error) {
 			overdue, l.life.Longest().Seconds())}, nil
 	}
 	f := judge.Finding{Status: judge.Held, Samples: n, Observed: fmt.Sprintf("%.1f to %.1f s", lower.Seconds(), upper.Seconds())}
+	f.Values, f.Unit = judge.Rounded(1, lower.Seconds(), upper.Seconds()), judge.Seconds
 	if low, high := l.life.Shortest()-maxAdmissionDelay-maxObservationDelay, l.life.Longest()+maxObservationDelay; lower < low ||
 		upper > high {
 		f.Status, f.Why = l.replay.mismatchStatus(false,
@@ -270,6 +279,7 @@ func (b allConnectedCheck) Eval(set *series.Set) (judge.Finding, error) {
 	return b.replay.compareWithRecheck(func(bands *connmodel.Bands) (judge.Finding, bool, error) {
 		out, err := bands.Check(connmodel.Connected, []connmodel.Observation{{At: bands.Plan.Readings[last], Value: n[1]}})
 		f := judge.Finding{Status: judge.Held, At: &at, Samples: int(n[0]), Observed: fmt.Sprintf("%.0f of %.0f connected", n[1], n[0])}
+		f.Values = judge.Rounded(0, n[1], n[0])
 		if n[1] < out.WorstBand.Mean && !out.Inside {
 			f.Status, f.Why = judge.Broken,
 				fmt.Sprintf("%.0f proxies are connected at the end, and the model has %.1f", n[1], out.WorstBand.Mean)

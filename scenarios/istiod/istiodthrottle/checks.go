@@ -21,13 +21,15 @@ type claimBuilder struct {
 // windowCheck evaluates a function over one window of the recording.
 type windowCheck struct {
 	predicted string
+	want      float64 // the number behind predicted
 	window    series.Window
 	of        []string
 	eval      func(set *series.Set, in series.Interval) (judge.Finding, error)
 }
 
-func (c windowCheck) Predicted() string { return c.predicted }
-func (c windowCheck) Series() []string  { return c.of }
+func (c windowCheck) Predicted() string        { return c.predicted }
+func (c windowCheck) Expected() []series.Value { return judge.Floats(c.want) }
+func (c windowCheck) Series() []string         { return c.of }
 
 func (c windowCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.Resolve(c.window)
@@ -54,10 +56,11 @@ func (k claimBuilder) checkProcs(set *series.Set, in series.Interval) (judge.Fin
 	if len(seen) == 0 {
 		return judge.Inconclusivef("no sample of istiod's GOMAXPROCS"), nil
 	}
-	f := judge.Finding{Status: judge.Held, Observed: seen[0].Value.String(), Samples: len(seen)}
+	f := judge.Finding{Status: judge.Held, Observed: seen[0].Value.String(), Values: []series.Value{seen[0].Value}, Samples: len(seen)}
 	want := series.Number(float64(k.params.procs(machine)))
 	if i := slices.IndexFunc(seen, func(p series.Point) bool { return p.Value != want }); i >= 0 {
 		f.Status, f.Observed, f.At = judge.Broken, seen[i].Value.String(), &seen[i].T
+		f.Values[0] = seen[i].Value
 		f.Why = fmt.Sprintf("GOMAXPROCS is %s, expected %s on %d CPUs: was the limit given to istiod?", seen[i].Value, want, machine)
 	}
 	return f, nil
@@ -117,6 +120,7 @@ func (k claimBuilder) checkAdmissions(set *series.Set, in series.Interval) (judg
 	limit := admissionRateOn(k.params, machine)
 	low, high := k.admissionRange(limit)
 	f := judge.Finding{Status: judge.Held, Samples: len(at), Observed: fmt.Sprintf("%d in %s", maximum, k.span())}
+	f.Values = judge.Floats(float64(maximum), k.span().Seconds())
 	switch {
 	case len(at) < k.params.Connections:
 		return judge.Inconclusivef("%d connections were made, expected %d", len(at), k.params.Connections), nil
@@ -178,6 +182,7 @@ func (k claimBuilder) checkEnforced(set *series.Set, in series.Interval) (judge.
 	c := totalCount(rs)
 	maximum := cpumodel.MaxPeriods(c.Span + k.sampleSkew())
 	f := judge.Finding{Status: judge.Held, Samples: len(rs), Observed: fmt.Sprintf("%d in %s", c.Periods, rounded(c.Span))}
+	f.Values = judge.Floats(float64(c.Periods), rounded(c.Span).Seconds())
 	if c.Periods < 1 || c.Periods > maximum {
 		f.Status, f.Why = judge.Broken, fmt.Sprintf("%d periods were counted in %s, expected 1 to %d", c.Periods, rounded(c.Span), maximum)
 	}
@@ -217,7 +222,7 @@ func (k claimBuilder) checkCapped(set *series.Set, in series.Interval) (judge.Fi
 			break
 		}
 	}
-	f.Observed = fmt.Sprintf("%.3g cores", worst)
+	f.Observed, f.Values = fmt.Sprintf("%.3g cores", worst), judge.Significant(3, worst)
 	return f, nil
 }
 
@@ -229,6 +234,7 @@ func (k claimBuilder) checkThrottled(set *series.Set, in series.Interval) (judge
 	c := totalCount(rs)
 	low, high := account.MinThrottled(c), account.MaxThrottled(c)
 	f := judge.Finding{Status: judge.Held, Samples: len(rs),
+		Values: judge.Rounded(1, float64(c.Throttled), float64(c.Periods), percent(c.Throttled, c.Periods), float64(low), float64(high)),
 		Observed: fmt.Sprintf("%d of %d (%.1f %%), %d to %d are possible", c.Throttled, c.Periods,
 			percent(c.Throttled, c.Periods), low, high)}
 	if c.Throttled < low || c.Throttled > high {

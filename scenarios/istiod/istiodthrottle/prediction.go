@@ -46,10 +46,10 @@ func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
 }
 
 func (k claimBuilder) claims() []judge.Claim {
-	claim := func(id, sentence string, basis []string, predicted string, eval func(set *series.Set,
-		in series.Interval) (judge.Finding, error), w series.Window, of ...string) judge.Claim {
+	claim := func(id, sentence string, basis []string, predicted string, want float64,
+		eval func(set *series.Set, in series.Interval) (judge.Finding, error), w series.Window, of ...string) judge.Claim {
 		return judge.Claim{ID: id, Sentence: sentence, Basis: basis,
-			Check: windowCheck{predicted: predicted, window: w, of: of, eval: eval}}
+			Check: windowCheck{predicted: predicted, want: want, window: w, of: of, eval: eval}}
 	}
 	step := func(name string) series.Window { return series.Window{From: name, To: name} }
 	all := []string{cpuUse, cpuPeriods, cpuThrottled, cpuLost, cpus}
@@ -59,15 +59,17 @@ func (k claimBuilder) claims() []judge.Claim {
 	}
 	return []judge.Claim{
 		claim("gomaxprocs", "istiod runs Go code on as many CPUs at a time as its limit makes of it", procsBasis,
-			k.procsText(), k.checkProcs, step(StepPush), procs, cpus),
+			k.procsText(), float64(k.params.procs(maxCPUs)), k.checkProcs, step(StepPush), procs, cpus),
 		claim("admissions", "and admits new streams at the rate that follows", cpumodel.ThrottleBasis(),
-			k.admissionsText(), k.checkAdmissions, step(connections.StepConnect), series.ConnectedName),
+			k.admissionsText(), k.params.admissionRate(),
+			k.checkAdmissions, step(connections.StepConnect), series.ConnectedName),
 		claim("in-force", "the kernel enforces the limit in periods of 100 ms, and counts those in which istiod asks for time",
-			cpumodel.PeriodBasis(), "some, and 10 a second at most", k.checkEnforced, step(StepPush), all...),
+			cpumodel.PeriodBasis(), "some, and 10 a second at most", 10, k.checkEnforced, step(StepPush), all...),
 		claim("capped", "in no second istiod uses more than the limit lets pass", cpumodel.PeriodBasis(),
-			k.cappedText(), k.checkCapped, series.Window{From: StepQuiet, To: StepPush}, all...),
+			k.cappedText(), k.params.CPU.Cores(), k.checkCapped, series.Window{From: StepQuiet, To: StepPush}, all...),
 		claim("throttled", "as many periods are throttled as the CPU time that was used, and the time that was lost, allow for",
-			cpumodel.SliceBasis(), k.throttledText(), k.checkThrottled, step(StepPush), append(all, k.measured()...)...),
+			cpumodel.SliceBasis(), k.throttledText(), k.params.CPU.Quota().Seconds(),
+			k.checkThrottled, step(StepPush), append(all, k.measured()...)...),
 	}
 }
 

@@ -97,12 +97,13 @@ func (k updateClaimBuilder) replicaClaims() []judge.Claim {
 }
 
 // formatSizes formats the Deployment's successive replica counts.
-func formatSizes(states [][]series.Value) string {
+func formatSizes(states [][]series.Value) (string, []series.Value) {
 	var out []string
+	var sizes []series.Value
 	for _, s := range states {
-		out = append(out, s[0].String())
+		out, sizes = append(out, s[0].String()), append(sizes, s[0])
 	}
-	return strings.Join(slices.Compact(out), " → ")
+	return strings.Join(slices.Compact(out), " → "), slices.Compact(sizes)
 }
 
 // scaleUpClaim claims that the HPA mistakes the surge pods for load and scales up.

@@ -115,7 +115,7 @@ func (k claimBuilder) parallelEvictionClaims() []judge.Claim {
 		out = append(out, judge.Claim{
 			ID: "allowed", Sentence: "disruptionsAllowed stays between nothing and what all ready pods give",
 			Basis: append(k.apiBasis(disruption.RuleCharge), k.countBasis(disruption.RuleAllowed)...),
-			Check: judge.StatePath{Of: []string{workload.DisruptionsAllowed}, Rule: formatRange(0, upper),
+			Check: judge.StatePath{Of: []string{workload.DisruptionsAllowed}, Rule: formatRange(0, upper), Want: judge.Numbers(0, upper),
 				Describe: formatObservedRange, Window: ClaimWindow, NewValidator: func() judge.StateValidator {
 					return func(state []series.Value) error {
 						if n := state[0].Num; n < 0 || n > float64(upper) {
@@ -137,12 +137,12 @@ func formatRange(low, high int) string {
 	return fmt.Sprintf("%d to %d", low, high)
 }
 
-func formatObservedRange(states [][]series.Value) string {
+func formatObservedRange(states [][]series.Value) (string, []series.Value) {
 	low, high := states[0][0].Num, states[0][0].Num
 	for _, s := range states {
 		low, high = min(low, s[0].Num), max(high, s[0].Num)
 	}
-	return formatRange(int(low), int(high))
+	return formatRange(int(low), int(high)), slices.Compact(judge.Floats(low, high))
 }
 
 // refusalCountCheck checks the number of refusals. On a slow machine, a new pod may become ready
@@ -195,7 +195,7 @@ func (k claimBuilder) causeClaim() judge.Claim {
 	return judge.Claim{
 		ID: "cause", Sentence: "the refusals give no reason but those of a status before and after the controller's look at a grant",
 		Basis: k.apiBasis(disruption.RuleCause),
-		Check: refusalCauseCheck{judge.StatePath{Of: []string{RefusalCause}, Rule: formatReasons(possible),
+		Check: refusalCauseCheck{judge.StatePath{Of: []string{RefusalCause}, Rule: formatReasons(possible), Want: judge.Texts(possible...),
 			Window: EvictionWindow, NewValidator: func() judge.StateValidator {
 				return func(state []series.Value) error {
 					if !slices.Contains(possible, state[0].Text) {
@@ -215,11 +215,11 @@ func (c refusalCauseCheck) Series() []string { return []string{RefusalCause, Ref
 
 func (c refusalCauseCheck) Eval(set *series.Set) (judge.Finding, error) {
 	var seen []string
-	c.Describe = func(states [][]series.Value) string {
+	c.Describe = func(states [][]series.Value) (string, []series.Value) {
 		for _, s := range states {
 			seen = append(seen, s[0].Text)
 		}
-		return ""
+		return "", nil
 	}
 	f, err := c.StatePath.Eval(set)
 	if err != nil || len(seen) == 0 {
@@ -230,7 +230,9 @@ func (c refusalCauseCheck) Eval(set *series.Set) (judge.Finding, error) {
 		return f, err
 	}
 	in, _ := set.Resolve(c.Window) // Path.Eval has already resolved this window
-	f.Observed = workload.FormatWithUnit("refusals")(fmt.Sprint(len(refusals.Changes(in)))) + ", " + formatReasons(seen)
+	n, reasons := len(refusals.Changes(in)), slices.Compact(slices.Sorted(slices.Values(seen)))
+	f.Observed = workload.FormatWithUnit("refusals")(fmt.Sprint(n)) + ", " + formatReasons(seen)
+	f.Values = judge.Numbers(n, len(reasons))
 	return f, nil
 }
 

@@ -26,12 +26,15 @@ type effectsCheck struct {
 	minWatchTime time.Duration
 }
 
-func (c effectsCheck) Predicted() string {
+func (c effectsCheck) Predicted() string        { return formatCounts(c.predictedCounts()) }
+func (c effectsCheck) Expected() []series.Value { return judge.NamedCounts(c.predictedCounts()) }
+
+func (c effectsCheck) predictedCounts() map[string]int {
 	n := map[string]int{}
 	for _, m := range c.members {
 		n[string(c.predictEffect(m).Effect)]++
 	}
-	return formatCounts(n)
+	return n
 }
 
 func (c effectsCheck) Series() []string {
@@ -77,7 +80,7 @@ func (c effectsCheck) Eval(set *series.Set) (judge.Finding, error) {
 			detail.Rows = append(detail.Rows, []string{m.String(), formatOutcome(want), got.String(), want.Why, want.Advice})
 		}
 	}
-	f.Observed = formatCounts(n)
+	f.Observed, f.Values = formatCounts(n), judge.NamedCounts(n)
 	detail.Title = fmt.Sprintf("%s: %s", c.step("under"), f.Observed)
 	switch {
 	case len(broken) > 0:

@@ -90,7 +90,8 @@ func (k claimBuilder) deletionOrderClaim() judge.Claim {
 	return judge.Claim{
 		ID: "order", Sentence: rule.sentence, Basis: rule.basis,
 		Check: judge.StatePath{
-			Of: of, Rule: rule.order, MinTransitions: 1, Window: deletionWindow, Describe: formatDeletionOrder,
+			Of: of, Rule: rule.order, Want: judge.Texts(k.p.Propagation), MinTransitions: 1, Window: deletionWindow,
+			Describe: formatDeletionOrder,
 			NewValidator: func() judge.StateValidator {
 				var first *ownershipCounts
 				return func(state []series.Value) error {
@@ -120,7 +121,7 @@ func newOwnershipCounts(state []series.Value) *ownershipCounts {
 }
 
 // formatDeletionOrder lists the objects that were deleted or orphaned, in order.
-func formatDeletionOrder(states [][]series.Value) string {
+func formatDeletionOrder(states [][]series.Value) (string, []series.Value) {
 	var what []string
 	var many []int
 	add := func(name string, n int) {
@@ -143,10 +144,11 @@ func formatDeletionOrder(states [][]series.Value) string {
 		add("Deployments", was.deployments-now.deployments)
 		was = now
 	}
+	values := append(judge.Texts(what...), judge.Numbers(many...)...)
 	for i, n := range many {
 		what[i] = workload.FormatWithUnit(what[i])(fmt.Sprint(n))
 	}
-	return strings.Join(what, " → ")
+	return strings.Join(what, " → "), values
 }
 
 func checkOwnersFirst(f *ownershipCounts) error {

@@ -187,12 +187,13 @@ func (c *currentReplicaSetChecker) next(state []series.Value) error {
 }
 
 // formatTemplates lists the Deployment's successive template versions.
-func formatTemplates(states [][]series.Value) string {
+func formatTemplates(states [][]series.Value) (string, []series.Value) {
 	var of []string
 	for _, s := range states {
 		of = append(of, s[0].Text)
 	}
-	return strings.Join(slices.Compact(of), ", ") + ": each stayed"
+	of = slices.Compact(of)
+	return strings.Join(of, ", ") + ": each stayed", judge.Texts(of...)
 }
 
 // table shows the list of revisions after each event.

@@ -1,8 +1,6 @@
 package scripted
 
 import (
-	"fmt"
-	"strconv"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
@@ -87,7 +85,8 @@ type podCountsCheck struct {
 	window series.Window
 }
 
-func (p podCountsCheck) Predicted() string { return p.want.String() }
+func (p podCountsCheck) Predicted() string        { return p.want.String() }
+func (p podCountsCheck) Expected() []series.Value { return p.want.values() }
 
 func (p podCountsCheck) Series() (out []string) {
 	for i := range p.want {
@@ -107,13 +106,22 @@ func (p podCountsCheck) Eval(set *series.Set) (out judge.Finding, err error) {
 		if err != nil || one.Status != judge.Held && one.Status != judge.Broken {
 			return one, err
 		}
-		if *into, err = strconv.Atoi(one.Observed); err != nil {
-			return one, fmt.Errorf("%s: %w", name, err)
-		}
+		*into = int(one.Values[0].Num)
 		if out.Status != judge.Broken {
 			out = one
 		}
 	}
-	out.Observed = got.String()
+	out.Observed, out.Values = got.String(), got.values()
 	return out, nil
+}
+
+// values returns the number, ready pods and existing pods of each version that has pods.
+func (c podCounts) values() []series.Value {
+	out := []series.Value{}
+	for i, n := range c {
+		if n.live > 0 {
+			out = append(out, judge.Numbers(i, n.ready, n.live)...)
+		}
+	}
+	return out
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/statefulset"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
@@ -146,7 +147,7 @@ func (s podState) events(next podState, ordinal int) []statefulset.Event {
 }
 
 // summarizeActions reports how many pods were deleted and created.
-func summarizeActions(states [][]series.Value) string {
+func summarizeActions(states [][]series.Value) (string, []series.Value) {
 	made, deleted := 0, 0
 	for n, state := range states[1:] {
 		for i, v := range state[perSet:] {
@@ -161,7 +162,7 @@ func summarizeActions(states [][]series.Value) string {
 			}
 		}
 	}
-	return fmt.Sprintf("%d pods deleted, %d made", deleted, made)
+	return fmt.Sprintf("%d pods deleted, %d made", deleted, made), judge.Numbers(deleted, made)
 }
 
 // deletedOrdinals returns the ordinals whose pods were deleted, in order.

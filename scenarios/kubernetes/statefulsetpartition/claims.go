@@ -28,9 +28,12 @@ func (k claimBuilder) deletionOrderClaim() judge.Claim {
 		ID: "order", Sentence: sentence,
 		Basis: k.basis(append(k.updateRules(), statefulset.RulePartition, statefulset.RuleBudget)...),
 		Check: judge.StatePath{
-			Of: of, Rule: formatOrdinals(going), MinTransitions: 2 * len(going), Window: ClaimWindow,
+			Of: of, Rule: formatOrdinals(going), Want: judge.Numbers(going...), MinTransitions: 2 * len(going), Window: ClaimWindow,
 			NewValidator: func() judge.StateValidator { return (&deletionOrderChecker{want: going}).next },
-			Describe:     func(states [][]series.Value) string { return formatOrdinals(deletedOrdinals(states)) },
+			Describe: func(states [][]series.Value) (string, []series.Value) {
+				deleted := deletedOrdinals(states)
+				return formatOrdinals(deleted), judge.Numbers(deleted...)
+			},
 		},
 	}
 }

@@ -17,6 +17,11 @@ type FormattedCheck struct {
 
 func (w FormattedCheck) Predicted() string { return w.formatSequence(w.Check.Predicted()) }
 
+func (w FormattedCheck) Expected() []series.Value {
+	values, _ := judge.Expected(w.Check)
+	return values
+}
+
 func (w FormattedCheck) Eval(set *series.Set) (judge.Finding, error) {
 	f, err := w.Check.Eval(set)
 	if f.Status == judge.Held || f.Status == judge.Broken { // other statuses have no observed value

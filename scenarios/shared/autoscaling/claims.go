@@ -46,7 +46,11 @@ func (k ClaimBuilder) MinSyncsClaim(minimum int, sentence string, in series.Wind
 		Check: judge.StatePath{
 			Of: []string{Heartbeat}, Rule: fmt.Sprintf("at least %d syncs", minimum), MinTransitions: minimum, Window: in,
 			NewValidator: func() judge.StateValidator { return func([]series.Value) error { return nil } },
-			Describe:     func(states [][]series.Value) string { return fmt.Sprintf("%d syncs", len(states)-1) },
+			Want:         judge.Numbers(minimum),
+			Unit:         judge.Seconds, // the count grows with the duration of the run
+			Describe: func(states [][]series.Value) (string, []series.Value) {
+				return fmt.Sprintf("%d syncs", len(states)-1), judge.Numbers(len(states) - 1)
+			},
 		},
 	}
 }

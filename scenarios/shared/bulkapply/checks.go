@@ -52,6 +52,8 @@ func (c LoadedCheck) Predicted() string {
 	return "everything"
 }
 
+func (c LoadedCheck) Expected() []series.Value { return judge.Numbers(len(c.Problems) + c.Invalid) }
+
 func (LoadedCheck) Series() []string { return []string{SeriesRejected} }
 
 func (c LoadedCheck) Eval(set *series.Set) (judge.Finding, error) {

@@ -1,0 +1,98 @@
+package judge
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"reckon.dev/reckon/harness/recording/series"
+)
+
+// Seconds is the Unit of an observation that depends on timing.
+const Seconds = "s"
+
+// expecter is a Check that provides the data behind its Predicted text.
+type expecter interface{ Expected() []series.Value }
+
+// Expected returns the data that c predicts, which does not depend on wording. It reports false if
+// c provides only a text. Campaigns store a digest of the values, so their order must not change.
+func Expected(c Check) ([]series.Value, bool) {
+	e, ok := c.(expecter)
+	if !ok {
+		return nil, false
+	}
+	return e.Expected(), true
+}
+
+// expectedOrText returns the data that c predicts, or else its text as one opaque value.
+func expectedOrText(c Check) []series.Value {
+	if values, ok := Expected(c); ok {
+		return values
+	}
+	return Texts(c.Predicted())
+}
+
+// valuesOrText returns the observed data, or else the text as one opaque value.
+func (f Finding) valuesOrText() []series.Value {
+	if f.Values != nil {
+		return f.Values
+	}
+	return Texts(f.Observed)
+}
+
+// Texts converts names and states to series values.
+func Texts[T ~string](texts ...T) []series.Value {
+	out := make([]series.Value, len(texts))
+	for i, text := range texts {
+		out[i] = series.Text(string(text))
+	}
+	return out
+}
+
+// Counts converts request counts to series values.
+func Counts(ns ...int64) []series.Value {
+	out := make([]series.Value, len(ns))
+	for i, n := range ns {
+		out[i] = series.Number(float64(n))
+	}
+	return out
+}
+
+// Floats converts numbers to series values with six significant digits, which hides the rounding
+// errors of ratios.
+func Floats(vs ...float64) []series.Value { return Significant(6, vs...) }
+
+// Significant converts numbers to series values with the given number of significant digits.
+func Significant(digits int, vs ...float64) []series.Value { return rounded('g', digits, vs) }
+
+// Rounded converts numbers to series values with the given number of decimals.
+func Rounded(decimals int, vs ...float64) []series.Value { return rounded('f', decimals, vs) }
+
+func rounded(format byte, precision int, vs []float64) []series.Value {
+	out := make([]series.Value, len(vs))
+	for i, v := range vs {
+		out[i].Num, _ = strconv.ParseFloat(strconv.FormatFloat(v, format, precision, 64), 64)
+	}
+	return out
+}
+
+// durations converts durations to seconds, rounded to milliseconds.
+func durations(ds ...time.Duration) []series.Value {
+	out := make([]float64, len(ds))
+	for i, d := range ds {
+		out[i] = d.Seconds()
+	}
+	return Rounded(3, out...)
+}
+
+// NamedCounts returns each name with its count, in the order of the names. It omits zero counts.
+func NamedCounts(counts map[string]int) []series.Value {
+	out := []series.Value{}
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		if n := counts[name]; n > 0 {
+			out = append(out, series.Text(name), series.Number(float64(n)))
+		}
+	}
+	return out
+}
