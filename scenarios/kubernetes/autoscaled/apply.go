@@ -76,25 +76,16 @@ func (p *ApplyParams) deployment() workload.DeploymentParams {
 
 // runScript waits for the HPA to stabilize, applies v2, and waits until all replicas are back.
 func (p *ApplyParams) runScript(ctx context.Context, st *driver.Driver) error {
-	w := workload.DeploymentScript{Deployment: p.deployment(), Driver: st}
-	limit := 2*p.expectedDuration() + workload.ControllerTimeout
-	return autoscaling.ExternalMetricsStub{Driver: st}.RunWith(ctx, 100*p.MaxReplicas, func(ctx context.Context) error {
-		return workload.RunInOrder(ctx,
-			func(ctx context.Context) error { return w.Deploy(ctx, workload.V1) },
-			w.Step("autoscale", func(ctx context.Context) error { return p.createHPA(ctx, st) }),
-			w.Step(workload.StepUpdate, func(ctx context.Context) error {
-				st.Readiness.ReadyImmediately(workload.V2)
-				return w.Patch(ctx, p.patch())
-			}),
-			w.Step(workload.StepSettle, func(ctx context.Context) error {
-				back := st.WaitFor(ctx, "all replicas", workload.Deployments, limit, func(v *series.View) bool {
-					return workload.IsRolloutComplete(v, workload.V2) && v.Status.Replicas == p.MaxReplicas
-				})
-				return cmp.Or(back, w.WaitSettled(ctx, workload.V2, limit))
-			}),
-			func(ctx context.Context) error { return w.Finish(ctx, p.Quiet.Std()) },
-		)
+	w := p.deployment().NewScript(st, workload.TimeoutFor(p.expectedDuration()))
+	w.Deploy()
+	w.Step("autoscale", func(ctx context.Context) error { return p.createHPA(ctx, st) })
+	w.Step(workload.StepUpdate, w.ReadyAfter(workload.V2, 0), w.Patch("%s", p.patch()))
+	back := w.Until("all replicas", workload.Deployments, func(v *series.View) bool {
+		return workload.IsRolloutComplete(v, workload.V2) && v.Status.Replicas == p.MaxReplicas
 	})
+	w.Step(workload.StepSettle, func(ctx context.Context) error { return cmp.Or(back(ctx), w.Settled(workload.V2)(ctx)) })
+	w.Finish(p.Quiet.Std())
+	return autoscaling.ExternalMetricsStub{Driver: st}.RunWith(ctx, 100*p.MaxReplicas, w.Run)
 }
 
 func (p *ApplyParams) createHPA(ctx context.Context, st *driver.Driver) error {

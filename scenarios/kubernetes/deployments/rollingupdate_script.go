@@ -18,44 +18,27 @@ const (
 // runScript deploys v1, updates to v2, makes the optional second change, and waits for the rollout
 // to finish.
 func (p *RollingUpdateParams) runScript(ctx context.Context, st *driver.Driver) error {
-	w := workload.DeploymentScript{Deployment: p.DeploymentParams, Driver: st, App: p.App(p.DeploymentParams, p.Startup.Std())}
-	limit := st.AdjustTimeout(2*p.expectedDuration() + workload.ControllerTimeout)
-	last := p.finalVersion()
-	actions := []workload.Action{
-		func(ctx context.Context) error { return w.Deploy(ctx, workload.V1) },
-		w.StartRequests(p.serving()),
-		w.Step(workload.StepUpdate, func(ctx context.Context) error {
-			if p.DuringUpdate == DuringUpdateNothing {
-				p.applyReadinessPolicy(st, workload.V2)
-			} else {
-				st.Readiness.KeepReady(workload.V2, p.Held)
-			}
-			return w.Apply(ctx, workload.V2)
-		}),
+	w := p.NewScript(st, workload.TimeoutFor(p.expectedDuration()))
+	w.App = p.App(p.DeploymentParams, p.Startup.Std())
+	w.Deploy()
+	w.StartRequests(p.serving())
+	readiness := w.KeepReady(workload.V2, p.Held)
+	if p.DuringUpdate == DuringUpdateNothing {
+		readiness = p.readinessPolicy(w)
 	}
-	waitIdle := func(ctx context.Context) error { return w.WaitIdle(ctx, limit) }
+	w.Step(workload.StepUpdate, readiness, w.Apply(workload.V2))
 	switch p.DuringUpdate {
 	case DuringUpdateScale:
-		actions = append(actions, w.Step(StepHold, waitIdle), w.Step(StepScale, func(ctx context.Context) error {
-			if err := w.Scale(ctx, p.ScaleTo); err != nil {
-				return err
-			}
-			return w.WaitIdle(ctx, limit)
-		}))
+		w.Step(StepHold, w.WaitIdle)
+		w.Step(StepScale, w.Scale(p.ScaleTo), w.WaitIdle)
 	case DuringUpdateRollover:
-		actions = append(actions, w.Step(StepHold, waitIdle), w.Step(StepRollover, func(ctx context.Context) error {
-			return w.Apply(ctx, workload.V3)
-		}))
+		w.Step(StepHold, w.WaitIdle)
+		w.Step(StepRollover, w.Apply(workload.V3))
 	}
-	actions = append(actions,
-		w.Step(workload.StepSettle, func(ctx context.Context) error {
-			p.applyReadinessPolicy(st, last)
-			return w.WaitSettled(ctx, last, limit)
-		}),
-		func(ctx context.Context) error { return w.Finish(ctx, p.Quiet.Std()) },
-		w.StopRequests(p.serving()),
-	)
-	return workload.RunInOrder(ctx, actions...)
+	w.Step(workload.StepSettle, p.readinessPolicy(w), w.Settled(p.finalVersion()))
+	w.Finish(p.Quiet.Std())
+	w.StopRequests(p.serving())
+	return w.Run(ctx)
 }
 
 // serving returns the request parameters, with requests disabled if there are no pods.
@@ -75,10 +58,10 @@ func (p *RollingUpdateParams) finalVersion() string {
 	return workload.V2
 }
 
-func (p *RollingUpdateParams) applyReadinessPolicy(st *driver.Driver, version string) {
+// readinessPolicy lets the pods of the final version become ready.
+func (p *RollingUpdateParams) readinessPolicy(w *workload.DeploymentScript) workload.Action {
 	if p.Readiness == ReadinessOneByOne {
-		st.Readiness.Ramp(version, max(p.Startup.Std(), time.Millisecond))
-		return
+		return workload.Do(func() { w.Readiness.Ramp(p.finalVersion(), max(p.Startup.Std(), time.Millisecond)) })
 	}
-	st.SetStartupTime(version, p.Startup.Std())
+	return w.ReadyAfter(p.finalVersion(), p.Startup.Std())
 }

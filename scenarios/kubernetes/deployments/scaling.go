@@ -76,20 +76,13 @@ func (p *ScalingParams) expectedDuration() time.Duration {
 
 // runScript deploys v1 and scales it.
 func (p *ScalingParams) runScript(ctx context.Context, st *driver.Driver) error {
-	w := workload.DeploymentScript{Deployment: p.DeploymentParams, Driver: st}
-	limit := 2*p.expectedDuration() + workload.ControllerTimeout
-	actions := []workload.Action{func(ctx context.Context) error { return w.Deploy(ctx, workload.V1) }}
+	w := p.NewScript(st, workload.TimeoutFor(p.expectedDuration()))
+	w.Deploy()
 	for i, n := range p.Sizes {
-		actions = append(actions, w.Step(ScalingStepName(i, n), func(ctx context.Context) error {
-			st.Readiness.ReadyAfter(workload.V1, p.Startup.Std())
-			if err := w.Scale(ctx, n); err != nil {
-				return err
-			}
-			return w.WaitSettled(ctx, workload.V1, limit)
-		}))
+		w.Step(ScalingStepName(i, n), w.ReadyAfter(workload.V1, p.Startup.Std()), w.Scale(n), w.Settled(workload.V1))
 	}
-	actions = append(actions, func(ctx context.Context) error { return w.Finish(ctx, p.Quiet.Std()) })
-	return workload.RunInOrder(ctx, actions...)
+	w.Finish(p.Quiet.Std())
+	return w.Run(ctx)
 }
 
 // ScalingStepName returns the name of the step for the i-th scaling, counted from 0.

@@ -18,34 +18,24 @@ const (
 
 // runScript deploys one pod, restarts the Deployment and waits for the rollout to finish.
 func (p *SingleReplicaRestartParams) runScript(ctx context.Context, st *driver.Driver) error {
-	w := workload.DeploymentScript{Deployment: p.DeploymentParams, Driver: st, App: p.App(p.DeploymentParams, p.Startup.Std())}
-	limit := st.AdjustTimeout(2*p.expectedDuration() + workload.ControllerTimeout)
-	actions := []workload.Action{func(ctx context.Context) error { return w.Deploy(ctx, workload.V1) }}
+	w := p.NewScript(st, workload.TimeoutFor(p.expectedDuration()))
+	w.App = p.App(p.DeploymentParams, p.Startup.Std())
+	w.Deploy()
 	if p.Budget {
-		actions = append(actions, w.Step("add a budget", func(ctx context.Context) error { return createPDB(ctx, st) }))
+		w.Step("add a budget", func(ctx context.Context) error { return createPDB(ctx, st) })
 	}
-	actions = append(actions, w.StartRequests(p.ServingParams), w.Step(workload.StepUpdate, func(ctx context.Context) error {
-		if p.Flap {
-			st.Readiness.KeepReady(workload.V2, 0)
-		} else {
-			st.SetStartupTime(workload.V2, p.Startup.Std())
-		}
-		return w.Restart(ctx, workload.V2)
-	}))
+	w.StartRequests(p.ServingParams)
 	if p.Flap {
-		actions = append(actions,
-			w.Step(StepFlap, func(ctx context.Context) error { return p.flap(ctx, &w) }),
-			w.Step(StepStaysReady, func(ctx context.Context) error {
-				st.Readiness.ReadyImmediately(workload.V2)
-				return w.WaitComplete(ctx, workload.V2, limit)
-			}))
+		w.Step(workload.StepUpdate, w.KeepReady(workload.V2, 0), w.Restart(workload.V2))
+		w.Step(StepFlap, p.flap(w)...)
+		w.Step(StepStaysReady, w.ReadyAfter(workload.V2, 0), w.Complete(workload.V2))
+	} else {
+		w.Step(workload.StepUpdate, w.ReadyAfter(workload.V2, p.Startup.Std()), w.Restart(workload.V2))
 	}
-	actions = append(actions,
-		w.Step(workload.StepSettle, func(ctx context.Context) error { return w.WaitSettled(ctx, workload.V2, limit) }),
-		func(ctx context.Context) error { return w.Finish(ctx, p.Quiet.Std()) },
-		w.StopRequests(p.ServingParams),
-	)
-	return workload.RunInOrder(ctx, actions...)
+	w.Step(workload.StepSettle, w.Settled(workload.V2))
+	w.Finish(p.Quiet.Std())
+	w.StopRequests(p.ServingParams)
+	return w.Run(ctx)
 }
 
 // createPDB creates a PodDisruptionBudget and waits until its status counts the pod.
@@ -60,30 +50,15 @@ func createPDB(ctx context.Context, st *driver.Driver) error {
 
 // flap marks the new pod ready, waits until its ReplicaSet reports that, and then marks it unready
 // for a while.
-func (p *SingleReplicaRestartParams) flap(ctx context.Context, w *workload.DeploymentScript) error {
-	st := w.Driver
-	ready := func(want int) func(v *series.View) bool {
-		return func(v *series.View) bool {
-			return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == workload.V2 && v.Status.ReadyReplicas == want
-		}
-	}
-	err := st.WaitFor(ctx, "a new pod", workload.ReplicaSets, workload.ControllerTimeout+p.Linger.Std(), func(v *series.View) bool {
-		return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == workload.V2 && v.Status.Replicas == 1
-	})
-	if err != nil {
-		return err
-	}
-	if err := st.Sleep(ctx, p.Startup.Std()); err != nil {
-		return err
-	}
+func (p *SingleReplicaRestartParams) flap(w *workload.DeploymentScript) []workload.Action {
+	isNew := func(v *series.View) bool { return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == workload.V2 }
+	created := w.Until("a new pod", workload.ReplicaSets, func(v *series.View) bool { return isNew(v) && v.Status.Replicas == 1 })
+	actions := []workload.Action{w.Within(workload.ControllerTimeout+p.Linger.Std(), created), w.Pause(p.Startup.Std())}
 	for _, n := range []int{1, 0} {
-		st.Readiness.KeepReady(workload.V2, n)
-		if err := st.WaitFor(ctx, "the flap noticed", workload.ReplicaSets, workload.ControllerTimeout, ready(n)); err != nil {
-			return err
-		}
-		if err := st.Sleep(ctx, flapTime); err != nil {
-			return err
-		}
+		noticed := w.Until("the flap noticed", workload.ReplicaSets, func(v *series.View) bool {
+			return isNew(v) && v.Status.ReadyReplicas == n
+		})
+		actions = append(actions, w.KeepReady(workload.V2, n), w.Within(workload.ControllerTimeout, noticed), w.Pause(flapTime))
 	}
-	return nil
+	return actions
 }

@@ -19,26 +19,19 @@ const (
 // runScript deploys v1, updates to a v2 that stalls, waits past the progress deadline, and undoes
 // the update.
 func (p *StalledUpdateParams) runScript(ctx context.Context, st *driver.Driver) error {
-	w := workload.DeploymentScript{Deployment: p.DeploymentParams, Driver: st}
-	limit := 2*p.expectedDuration() + workload.ControllerTimeout
-	return workload.RunInOrder(ctx,
-		func(ctx context.Context) error { return w.Deploy(ctx, workload.V1) },
-		w.Step(workload.StepUpdate, func(ctx context.Context) error {
-			st.Readiness.KeepReady(workload.V2, p.Ready)
-			return w.Apply(ctx, workload.V2)
-		}),
-		w.Step(StepStall, func(ctx context.Context) error { return w.WaitIdle(ctx, limit) }),
-		w.Step(StepDeadline, func(ctx context.Context) error {
-			return st.WaitFor(ctx, "Progressing False", workload.Deployments, limit, func(v *series.View) bool {
-				return v.HasCondition("Progressing", "False")
-			})
-		}),
-		w.Step(StepNoRollback, func(ctx context.Context) error { return st.WaitQuietPeriod(ctx, p.NoRollback.Std()) }),
-		w.Step(StepUndo, func(ctx context.Context) error {
-			_, err := w.Undo(ctx, 0)
-			return err
-		}),
-		w.Step(workload.StepSettle, func(ctx context.Context) error { return w.WaitSettled(ctx, workload.V1, limit) }),
-		func(ctx context.Context) error { return w.Finish(ctx, p.Quiet.Std()) },
-	)
+	w := p.NewScript(st, workload.TimeoutFor(p.expectedDuration()))
+	w.Deploy()
+	w.Step(workload.StepUpdate, w.KeepReady(workload.V2, p.Ready), w.Apply(workload.V2))
+	w.Step(StepStall, w.WaitIdle)
+	w.Step(StepDeadline, w.Until("Progressing False", workload.Deployments, func(v *series.View) bool {
+		return v.HasCondition("Progressing", "False")
+	}))
+	w.Step(StepNoRollback, w.Quiet(p.NoRollback.Std()))
+	w.Step(StepUndo, func(ctx context.Context) error {
+		_, err := w.Undo(ctx, 0)
+		return err
+	})
+	w.Step(workload.StepSettle, w.Settled(workload.V1))
+	w.Finish(p.Quiet.Std())
+	return w.Run(ctx)
 }

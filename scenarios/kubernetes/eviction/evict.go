@@ -25,14 +25,14 @@ func (r *scriptRun) evict(ctx context.Context, name string) (code int, err error
 	if code, err = r.requestEviction(ctx, name); code != created {
 		return code, err
 	}
-	return code, r.st.Recorder.WaitGone(ctx, workload.Pods, r.st.Namespace, name)
+	return code, r.Recorder.WaitGone(ctx, workload.Pods, r.Namespace, name)
 }
 
 // requestEviction sends one eviction request, with the pod's own grace period. A refusal by an
 // exhausted PDB has no Retry-After header, so client-go does not retry it.
 func (r *scriptRun) requestEviction(ctx context.Context, name string) (code int, err error) {
-	err = r.st.Kube.PolicyV1().Evictions(r.st.Namespace).Evict(ctx, &policyv1.Eviction{
-		ObjectMeta: metav1.ObjectMeta{Namespace: r.st.Namespace, Name: name},
+	err = r.Kube.PolicyV1().Evictions(r.Namespace).Evict(ctx, &policyv1.Eviction{
+		ObjectMeta: metav1.ObjectMeta{Namespace: r.Namespace, Name: name},
 	})
 	var refusal apierrors.APIStatus
 	switch {
@@ -46,11 +46,11 @@ func (r *scriptRun) requestEviction(ctx context.Context, name string) (code int,
 
 func (r *scriptRun) makeNode(suffix string) func(context.Context) error {
 	return func(ctx context.Context) error {
-		n, err := node(r.st.Namespace, suffix)
+		n, err := node(r.Namespace, suffix)
 		if err != nil {
 			return err
 		}
-		return r.st.Client.Create(ctx, n)
+		return r.Client.Create(ctx, n)
 	}
 }
 
@@ -60,15 +60,15 @@ func (r *scriptRun) cordon(ctx context.Context) error {
 	if err := r.makeNode(spareSuffix)(ctx); err != nil {
 		return err
 	}
-	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: nodeName(r.st.Namespace, drainedSuffix)}}
-	return r.st.Client.Patch(ctx, n, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"unschedulable":true}}`)))
+	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: nodeName(r.Namespace, drainedSuffix)}}
+	return r.Client.Patch(ctx, n, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"unschedulable":true}}`)))
 }
 
 // podsOnNode returns the pods on the node to be drained. They all belong to the Deployment, so
 // `kubectl drain` would skip none.
 func (r *scriptRun) podsOnNode(ctx context.Context) ([]string, error) {
-	list, err := r.st.Kube.CoreV1().Pods(r.st.Namespace).List(ctx, metav1.ListOptions{
-		FieldSelector: fields.OneTermEqualSelector("spec.nodeName", nodeName(r.st.Namespace, drainedSuffix)).String(),
+	list, err := r.Kube.CoreV1().Pods(r.Namespace).List(ctx, metav1.ListOptions{
+		FieldSelector: fields.OneTermEqualSelector("spec.nodeName", nodeName(r.Namespace, drainedSuffix)).String(),
 	})
 	if err != nil {
 		return nil, err
@@ -99,7 +99,7 @@ func (r *scriptRun) drain(ctx context.Context) error {
 		if len(left) == 0 || idle == r.MaxIdleRounds {
 			return nil
 		}
-		if err := r.st.Sleep(ctx, r.Interval.Std()); err != nil {
+		if err := r.Sleep(ctx, r.Interval.Std()); err != nil {
 			return err
 		}
 	}

@@ -23,9 +23,9 @@ import (
 // observation, not as a script failure.
 func (r *scriptRun) kubectlDrain(ctx context.Context) error {
 	if r.Replacement == ReplacementAfterStartup {
-		r.st.Readiness.ReadyAfter(workload.V1, r.Startup.Std())
+		r.Readiness.ReadyAfter(workload.V1, r.Startup.Std())
 	}
-	defer r.st.Readiness.ReadyAfter(workload.V1, neverReady)
+	defer r.Readiness.ReadyAfter(workload.V1, neverReady)
 	pods, err := r.podsOnNode(ctx)
 	if err != nil {
 		return err
@@ -57,11 +57,11 @@ func (r *scriptRun) evictWithRetry(ctx, limited context.Context, pod string) err
 		case err != nil:
 			return err
 		case code == created || code == http.StatusNotFound:
-			return r.st.Recorder.WaitGone(limited, workload.Pods, r.st.Namespace, pod)
+			return r.Recorder.WaitGone(limited, workload.Pods, r.Namespace, pod)
 		case code != http.StatusTooManyRequests:
 			return fmt.Errorf("evicting %s: answer %d", pod, code)
 		}
-		if err := r.st.Sleep(limited, r.Interval.Std()); err != nil {
+		if err := r.Sleep(limited, r.Interval.Std()); err != nil {
 			return err
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -44,16 +43,13 @@ func node(namespace, suffix string) (*corev1.Node, error) {
 	return n, nil
 }
 
-// deployment returns the Deployment object. For a drain, it is pinned to the run's own nodes.
-func (p *Params) deployment(namespace string) (*appsv1.Deployment, error) {
-	d, err := p.workload().BuildDeployment(namespace, workload.V1)
-	if err == nil && p.drains() {
-		pod := &d.Spec.Template.Spec
-		pod.NodeSelector = map[string]string{runLabel: runID(namespace)}
-		pod.Tolerations = []corev1.Toleration{{Key: runLabel, Operator: corev1.TolerationOpEqual,
-			Value: runID(namespace), Effect: corev1.TaintEffectNoSchedule}}
+// pinToNodes restricts the pods to the run's own nodes if the script drains a node.
+func (r *scriptRun) pinToNodes(pod *corev1.PodSpec) {
+	if id := runID(r.Namespace); r.drains() {
+		pod.NodeSelector = map[string]string{runLabel: id}
+		pod.Tolerations = []corev1.Toleration{{Key: runLabel, Operator: corev1.TolerationOpEqual, Value: id,
+			Effect: corev1.TaintEffectNoSchedule}}
 	}
-	return d, err
 }
 
 // buildPDB returns the i-th PodDisruptionBudget object.

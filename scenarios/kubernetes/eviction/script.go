@@ -28,8 +28,7 @@ const (
 // scriptRun holds the state of one run of the eviction script.
 type scriptRun struct {
 	*Params
-	workload.DeploymentScript
-	st *driver.Driver
+	*workload.DeploymentScript
 	// unreadyPods holds the names of the pods that the script made unready.
 	unreadyPods map[string]bool
 }
@@ -37,55 +36,37 @@ type scriptRun struct {
 // runScript deploys the pods, makes some of them unready, requests evictions, and waits for the
 // result to settle.
 func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
-	r := &scriptRun{Params: p, DeploymentScript: workload.DeploymentScript{Deployment: p.workload(), Driver: st},
-		st: st, unreadyPods: map[string]bool{}}
-	var actions []workload.Action
+	r := &scriptRun{p, p.workload().NewScript(st, workload.ControllerTimeout), map[string]bool{}}
 	if p.drains() {
-		actions = append(actions, r.Step(StepCreateNode, r.makeNode(drainedSuffix)))
+		r.Step(StepCreateNode, r.makeNode(drainedSuffix))
 	}
-	actions = append(actions, r.Step(workload.StepDeploy, r.deploy))
+	r.Step(workload.StepDeploy, r.Create(r.pinToNodes), r.ReadyAfter(workload.V1, neverReady))
 	if p.Budget != NoPDB {
-		actions = append(actions, r.Step(StepCreatePDB, r.createPDBs))
+		r.Step(StepCreatePDB, r.createPDBs)
 	}
 	if p.Unready > 0 {
-		actions = append(actions, r.Step(StepUnready, r.makePodsUnready))
+		r.Step(StepUnready, r.makePodsUnready)
 	}
 	if p.drains() {
-		actions = append(actions, r.Step(StepCordon, r.cordon))
+		r.Step(StepCordon, r.cordon)
 	}
-	ask := map[string]func(context.Context) error{MethodEvictions: r.evictSequentially, MethodDrain: r.drain, MethodKubectl: r.kubectlDrain}
-	actions = append(actions, r.Step(StepEvict, ask[p.Method]), r.Step(workload.StepSettle, r.settle),
-		func(ctx context.Context) error { return r.Finish(ctx, p.Quiet.Std()) })
+	evict := map[string]workload.Action{MethodEvictions: r.evictSequentially, MethodDrain: r.drain, MethodKubectl: r.kubectlDrain}
+	r.Step(StepEvict, evict[p.Method])
+	r.Step(workload.StepSettle, r.settle)
+	r.Finish(p.Quiet.Std())
 	if p.Budget != NoPDB {
-		actions = append(actions, r.Step(StepPDBLivenessCheck, r.checkControllerLiveness))
+		r.Step(StepPDBLivenessCheck, r.checkControllerLiveness)
 	}
-	return workload.RunInOrder(ctx, actions...)
+	return r.Run(ctx)
 }
 
 // neverReady is a startup time longer than any run. With it, no new pod becomes ready, and ready
 // pods stay ready.
 const neverReady = 1000 * time.Hour
 
-// deploy creates the Deployment and waits until all its pods are available.
-func (r *scriptRun) deploy(ctx context.Context) error {
-	r.st.Readiness.ReadyImmediately(workload.V1)
-	d, err := r.deployment(r.st.Namespace)
-	if err != nil {
-		return err
-	}
-	if err := r.st.Client.Create(ctx, d); err != nil {
-		return fmt.Errorf("creating the Deployment: %w", err)
-	}
-	if err := r.WaitComplete(ctx, workload.V1, workload.SetupTimeout); err != nil {
-		return fmt.Errorf("the set-up failed: %v", err)
-	}
-	r.st.Readiness.ReadyAfter(workload.V1, neverReady)
-	return nil
-}
-
 func (r *scriptRun) createPDBs(ctx context.Context) error {
 	for i := range r.Budgets {
-		if err := r.st.Client.Create(ctx, r.buildPDB(r.st.Namespace, i)); err != nil {
+		if err := r.Client.Create(ctx, r.buildPDB(r.Namespace, i)); err != nil {
 			return err
 		}
 	}
@@ -96,7 +77,7 @@ func (r *scriptRun) createPDBs(ctx context.Context) error {
 func (r *scriptRun) makePodsUnready(ctx context.Context) error {
 	for _, pod := range r.pods()[:r.Unready] {
 		r.unreadyPods[pod.Name] = true
-		r.st.Readiness.SetUnready(pod.Name, true)
+		r.Readiness.SetUnready(pod.Name, true)
 	}
 	if err := r.waitReadyPods(ctx, r.Replicas-r.Unready); err != nil {
 		return err
@@ -109,7 +90,7 @@ func (r *scriptRun) evictSequentially(ctx context.Context) error {
 	left := r.names()
 	for n := 0; n < r.Evictions && len(left) > 0; n++ {
 		if n > 0 {
-			if err := r.st.Sleep(ctx, r.Interval.Std()); err != nil {
+			if err := r.Sleep(ctx, r.Interval.Std()); err != nil {
 				return err
 			}
 		}
@@ -129,10 +110,10 @@ func (r *scriptRun) evictSequentially(ctx context.Context) error {
 
 // settle waits until the Deployment, its pods and the PDBs stop changing.
 func (r *scriptRun) settle(ctx context.Context) error {
-	if err := r.WaitIdle(ctx, workload.ControllerTimeout); err != nil || r.Budget == NoPDB {
+	if err := r.WaitIdle(ctx); err != nil || r.Budget == NoPDB {
 		return err
 	}
-	return r.st.WaitUnchanged(ctx, workload.PDBs, 500*time.Millisecond, workload.ControllerTimeout)
+	return r.WaitUnchanged(ctx, workload.PDBs, workload.IdleTime, workload.ControllerTimeout)
 }
 
 // checkControllerLiveness changes the PDB's policy after the last eviction, and waits until the
@@ -143,12 +124,12 @@ func (r *scriptRun) checkControllerLiveness(ctx context.Context) error {
 		policy = policyv1.IfHealthyBudget
 	}
 	b := &policyv1.PodDisruptionBudget{}
-	b.Namespace, b.Name = r.st.Namespace, workload.ObjectName
+	b.Namespace, b.Name = r.Namespace, workload.ObjectName
 	body := fmt.Sprintf(`{"metadata":{"labels":{%q:"yes"}},"spec":{"unhealthyPodEvictionPolicy":%q}}`, workload.LivenessCheckLabel, policy)
-	if err := r.st.Client.Patch(ctx, b, client.RawPatch(types.MergePatchType, []byte(body))); err != nil {
+	if err := r.Client.Patch(ctx, b, client.RawPatch(types.MergePatchType, []byte(body))); err != nil {
 		return err
 	}
-	return r.st.WaitFor(ctx, "an answer", workload.PDBs, workload.ControllerTimeout, func(v *series.View) bool {
+	return r.WaitFor(ctx, "an answer", workload.PDBs, workload.ControllerTimeout, func(v *series.View) bool {
 		return v.Metadata.Name == workload.ObjectName && v.Metadata.Labels[workload.LivenessCheckLabel] != "" &&
 			workload.IsGenerationObserved(v)
 	})

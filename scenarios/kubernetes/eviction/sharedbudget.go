@@ -64,15 +64,20 @@ const StepEvictDuringUpdate = "evict a pod"
 // sharedBudgetScript holds the state of one run of the shared-budget script.
 type sharedBudgetScript struct {
 	*SharedBudgetParams
-	*driver.Driver
+	*workload.Script
 }
 
 // runScript updates all StatefulSets, requests an eviction partway through, and lets the updates
 // finish.
 func (p *SharedBudgetParams) runScript(ctx context.Context, st *driver.Driver) error {
-	s, w := sharedBudgetScript{p, st}, workload.StatefulSetScript{Driver: st}
-	return workload.RunInOrder(ctx, w.Step(workload.StepDeploy, s.deploy), w.Step(workload.StepUpdate, s.update),
-		w.Step(StepEvictDuringUpdate, s.evict), w.Step(workload.StepSettle, s.settle))
+	w := &workload.Script{Driver: st, Timeout: workload.SetupTimeout}
+	s := sharedBudgetScript{p, w}
+	w.Step(workload.StepDeploy, w.ReadyAfter(workload.V1, 0), s.create, workload.Setup(s.await(s.Replicas-1, workload.V1, s.pods())))
+	w.Step(workload.StepUpdate, func(ctx context.Context) error { return s.apply(ctx, workload.V2) },
+		s.await(s.Replicas-1, workload.V2, s.pods()-s.Sets))
+	w.Step(StepEvictDuringUpdate, s.evict)
+	w.Step(workload.StepSettle, w.ReadyAfter(workload.V2, 0), s.await(0, workload.V2, s.pods()))
+	return w.Run(ctx)
 }
 
 func statefulSetName(i int) string { return fmt.Sprintf("%s-%c", workload.ObjectName, 'a'+i) }
@@ -100,42 +105,23 @@ func (s sharedBudgetScript) apply(ctx context.Context, version string) error {
 
 // await waits until each StatefulSet's pod at ordinal is running at version, and the PDB reports
 // the given number of healthy pods.
-func (s sharedBudgetScript) await(ctx context.Context, ordinal int, version string, healthy int) error {
+func (s sharedBudgetScript) await(ordinal int, version string, healthy int) workload.Action {
+	var actions []workload.Action
 	for i := range s.Sets {
 		name := fmt.Sprintf("%s-%d", statefulSetName(i), ordinal)
-		err := s.WaitFor(ctx, name+" at "+version, workload.Pods, workload.SetupTimeout, func(v *series.View) bool {
+		actions = append(actions, s.Until(name+" at "+version, workload.Pods, func(v *series.View) bool {
 			return v.Metadata.Name == name && v.Metadata.Labels[driver.VersionLabel] == version && v.Status.Phase == "Running"
-		})
-		if err != nil {
-			return err
-		}
+		}))
 	}
-	if err := s.WaitUnchanged(ctx, workload.Pods, time.Second, workload.SetupTimeout); err != nil {
-		return err
-	}
-	return s.WaitFor(ctx, fmt.Sprintf("a budget with %d healthy pods", healthy), workload.PDBs, workload.SetupTimeout,
-		func(v *series.View) bool {
+	return workload.InOrder(append(actions,
+		func(ctx context.Context) error { return s.WaitUnchanged(ctx, workload.Pods, time.Second, s.Timeout) },
+		s.Until(fmt.Sprintf("a budget with %d healthy pods", healthy), workload.PDBs, func(v *series.View) bool {
 			return workload.IsGenerationObserved(v) && v.Status.CurrentHealthy == healthy
-		})
+		}))...)
 }
 
-func (s sharedBudgetScript) deploy(ctx context.Context) error {
-	s.Readiness.ReadyImmediately(workload.V1)
-	if err := errors.Join(s.apply(ctx, workload.V1),
-		s.Client.Create(ctx, workload.NewPDB(s.Namespace, intstr.FromInt(s.MinAvailable)))); err != nil {
-		return err
-	}
-	if err := s.await(ctx, s.Replicas-1, workload.V1, s.pods()); err != nil {
-		return fmt.Errorf("the set-up failed: %v", err)
-	}
-	return nil
-}
-
-func (s sharedBudgetScript) update(ctx context.Context) error {
-	if err := s.apply(ctx, workload.V2); err != nil {
-		return err
-	}
-	return s.await(ctx, s.Replicas-1, workload.V2, s.pods()-s.Sets)
+func (s sharedBudgetScript) create(ctx context.Context) error {
+	return errors.Join(s.apply(ctx, workload.V1), s.Client.Create(ctx, workload.NewPDB(s.Namespace, intstr.FromInt(s.MinAvailable))))
 }
 
 // evict requests a dry-run eviction, like `kubectl drain --dry-run=server`. The response is that of
@@ -149,9 +135,4 @@ func (s sharedBudgetScript) evict(ctx context.Context) error {
 		return nil
 	}
 	return err
-}
-
-func (s sharedBudgetScript) settle(ctx context.Context) error {
-	s.Readiness.ReadyImmediately(workload.V2)
-	return s.await(ctx, 0, workload.V2, s.pods())
 }

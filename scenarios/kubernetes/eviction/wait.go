@@ -2,14 +2,12 @@ package eviction
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 
-	"reckon.dev/reckon/harness/recording/recorder"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
@@ -19,18 +17,7 @@ import (
 
 // pods returns the recorder's current pods, sorted by name.
 func (r *scriptRun) pods() []corev1.Pod {
-	return objects[corev1.Pod](r.st.Recorder, workload.Pods, r.st.Namespace)
-}
-
-func objects[T any](rec *recorder.Recorder, resource, namespace string) []T {
-	var out []T
-	for _, o := range rec.Objects(resource, namespace) {
-		var object T
-		if json.Unmarshal(o.Body, &object) == nil {
-			out = append(out, object)
-		}
-	}
-	return out
+	return workload.Current[corev1.Pod](r.Driver, workload.Pods)
 }
 
 func (r *scriptRun) names() []string {
@@ -75,12 +62,12 @@ func (r *scriptRun) readyNewPods(ctx context.Context) error {
 	if next > last {
 		return nil
 	}
-	if err := r.st.Sleep(ctx, r.Startup.Std()); err != nil {
+	if err := r.Sleep(ctx, r.Startup.Std()); err != nil {
 		return err
 	}
-	defer r.st.Readiness.ReadyAfter(workload.V1, neverReady)
+	defer r.Readiness.ReadyAfter(workload.V1, neverReady)
 	for ; next <= last; next++ {
-		r.st.Readiness.KeepReady(workload.V1, next)
+		r.Readiness.KeepReady(workload.V1, next)
 		if err := r.waitReadyPods(ctx, next); err != nil {
 			return err
 		}
@@ -94,7 +81,7 @@ func (r *scriptRun) readyNewPods(ctx context.Context) error {
 // waitAllRunning waits until all desired pods are running, none is terminating, and the PDB status
 // is current.
 func (r *scriptRun) waitAllRunning(ctx context.Context) error {
-	err := r.st.WaitFor(ctx, "all pods run", workload.Pods, workload.ControllerTimeout, func(*series.View) bool {
+	err := r.WaitFor(ctx, "all pods run", workload.Pods, workload.ControllerTimeout, func(*series.View) bool {
 		pods := r.pods()
 		return len(pods) == r.Replicas && !slices.ContainsFunc(pods, func(pod corev1.Pod) bool {
 			return pod.DeletionTimestamp != nil || pod.Status.Phase != corev1.PodRunning
@@ -107,7 +94,7 @@ func (r *scriptRun) waitAllRunning(ctx context.Context) error {
 }
 
 func (r *scriptRun) waitReadyPods(ctx context.Context, n int) error {
-	return r.st.WaitFor(ctx, fmt.Sprintf("%d pods ready", n), workload.Pods, workload.ControllerTimeout, func(*series.View) bool {
+	return r.WaitFor(ctx, fmt.Sprintf("%d pods ready", n), workload.Pods, workload.ControllerTimeout, func(*series.View) bool {
 		return countReady(r.pods()) == n
 	})
 }
@@ -118,9 +105,9 @@ func (r *scriptRun) waitPDBsCurrent(ctx context.Context) error {
 	if r.Budget == NoPDB {
 		return nil
 	}
-	return r.st.WaitFor(ctx, "the budget counts its pods", workload.PDBs, workload.ControllerTimeout, func(*series.View) bool {
+	return r.WaitFor(ctx, "the budget counts its pods", workload.PDBs, workload.ControllerTimeout, func(*series.View) bool {
 		ready := countReady(r.pods())
-		budgets := objects[policyv1.PodDisruptionBudget](r.st.Recorder, workload.PDBs, r.st.Namespace)
+		budgets := workload.Current[policyv1.PodDisruptionBudget](r.Driver, workload.PDBs)
 		return len(budgets) == r.Budgets && !slices.ContainsFunc(budgets, func(b policyv1.PodDisruptionBudget) bool {
 			return b.Status.ObservedGeneration < b.Generation || b.Generation == 0 ||
 				len(b.Status.DisruptedPods) > 0 || int(b.Status.CurrentHealthy) != ready

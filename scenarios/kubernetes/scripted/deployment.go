@@ -1,7 +1,6 @@
 package scripted
 
 import (
-	"context"
 	"fmt"
 	"math"
 	"slices"
@@ -137,18 +136,10 @@ func (d deploymentModel) basePrediction(in scenario.Input, c *simulation, all se
 	return out
 }
 
-func (p *deploymentParams) actor(st *driver.Driver) actor {
+func (p *deploymentParams) actor(st *driver.Driver, timeout time.Duration) actor {
 	kept := p.DeploymentParams
 	// Keep all old ReplicaSets, as the model does. The scenario "revisions" tests their cleanup.
 	kept.RevisionHistoryLimit = max(kept.RevisionHistoryLimit, len(p.Script))
-	return deploymentActor{&workload.DeploymentScript{Deployment: kept, Driver: st}}
-}
-
-type deploymentActor struct{ *workload.DeploymentScript }
-
-func (a deploymentActor) do(ctx context.Context, l phase) error {
-	if l.verb == MoveScale {
-		return a.Scale(ctx, l.n)
-	}
-	return a.Apply(ctx, l.template)
+	w := kept.NewScript(st, timeout)
+	return actor{&w.Script, w.Deploy, w.WaitIdle, nil}
 }

@@ -29,7 +29,7 @@ type scenarioParams interface {
 	// size returns the initial replica count, and the time to replace a pod excluding its startup.
 	size() (replicas int, pod time.Duration)
 	model(versions map[string]string) (workloadModel, error)
-	actor(st *driver.Driver) actor
+	actor(st *driver.Driver, timeout time.Duration) actor
 }
 
 const maxMoves = 20

@@ -2,7 +2,6 @@ package scripted
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -13,11 +12,12 @@ import (
 )
 
 // An actor applies moves to a workload in a cluster.
-type actor interface {
-	Deploy(ctx context.Context, version string) error
-	do(ctx context.Context, l phase) error
-	WaitIdle(ctx context.Context, limit time.Duration) error
-	Finish(ctx context.Context, quiet time.Duration) error
+type actor struct {
+	*workload.Script
+	deploy   func()
+	waitIdle workload.Action
+	// ownMove returns the action for a move that only this kind of workload has.
+	ownMove func(m move) workload.Action
 }
 
 // steps returns the window formed by the two steps of the i-th phase.
@@ -33,68 +33,59 @@ func runScript[P scenarioParams](s P, ctx context.Context, st *driver.Driver) er
 	}
 	_, pod := s.size()
 	startup := s.scriptParams().Startup.Std()
-	r := scriptRun{s.actor(st), st, c.versions, startup,
-		workload.ControllerTimeout + time.Duration(maxReplicas(s))*(pod+startup+time.Second)}
-	if err := r.Deploy(ctx, workload.V1); err != nil {
-		return err
-	}
-	if err := r.WaitIdle(ctx, r.limit); err != nil { // ReplicaSets are ordered by creation time, in whole seconds
-		return err
-	}
+	r := scriptRun{s.actor(st, workload.ControllerTimeout+time.Duration(maxReplicas(s))*(pod+startup+time.Second)), c.versions}
+	r.deploy()
+	r.Add(r.waitIdle) // ReplicaSets are ordered by creation time, in whole seconds
 	for i, l := range c.phases {
-		if err := st.RunStep(ctx, l.steps(i).From, func(ctx context.Context) error { return r.move(ctx, l) }); err != nil {
-			return err
-		}
-		if err := st.RunStep(ctx, l.steps(i).To, func(ctx context.Context) error { return r.ready(ctx, l) }); err != nil {
-			return err
-		}
+		r.Step(l.steps(i).From, workload.Do(func() {
+			for _, v := range l.good {
+				st.Readiness.Freeze(v)
+			}
+		}), r.move(l), func(ctx context.Context) error { return r.await(ctx, l.afterMove) })
+		r.Step(l.steps(i).To, func(ctx context.Context) error {
+			for _, v := range l.good {
+				st.Readiness.ReadyAfter(v, startup)
+			}
+			return r.await(ctx, l.settled)
+		})
 	}
-	return r.Finish(ctx, s.scriptParams().Quiet.Std())
+	r.Finish(s.scriptParams().Quiet.Std())
+	return r.Run(ctx)
 }
 
 type scriptRun struct {
 	actor
-	st             *driver.Driver
-	versions       []string
-	startup, limit time.Duration
+	versions []string
 }
 
-func (r scriptRun) move(ctx context.Context, l phase) error {
-	for _, v := range l.good {
-		r.st.Readiness.Freeze(v)
+func (r scriptRun) move(l phase) workload.Action {
+	switch l.verb {
+	case MoveBreak:
+		return r.KeepReady(l.template, 0)
+	case MoveScale:
+		return r.Scale(l.n)
+	case MovePartition, MoveDelete:
+		return r.ownMove(l.move)
 	}
-	if l.verb == MoveBreak {
-		r.st.Readiness.KeepReady(l.template, 0)
-	} else if err := r.do(ctx, l); err != nil {
-		return err
-	}
-	return r.await(ctx, l.afterMove)
-}
-
-func (r scriptRun) ready(ctx context.Context, l phase) error {
-	for _, v := range l.good {
-		r.st.Readiness.ReadyAfter(v, r.startup)
-	}
-	return r.await(ctx, l.settled)
+	return r.Apply(l.template)
 }
 
 // await waits until the controller is idle with the given pod counts.
 func (r scriptRun) await(ctx context.Context, want podCounts) error {
-	for begin := r.st.Clock.Now(); r.st.Clock.Since(begin) < r.limit; {
+	for begin := r.Clock.Now(); r.Clock.Since(begin) < r.Timeout; {
 		there := r.has(want)
-		if err := r.WaitIdle(ctx, r.limit); err != nil || there && r.has(want) {
+		if err := r.waitIdle(ctx); err != nil || there && r.has(want) {
 			return err
 		}
 	}
-	return fmt.Errorf("pods %s: %w within %s", want, driver.ErrNotReached, r.limit)
+	return fmt.Errorf("pods %s: %w within %s", want, driver.ErrNotReached, r.Timeout)
 }
 
 // has reports whether the current pods match want and none is terminating.
 func (r scriptRun) has(want podCounts) bool {
 	now := make(podCounts, len(r.versions))
-	for _, o := range r.st.Recorder.Objects(workload.Pods, r.st.Namespace) {
-		var v series.View
-		if json.Unmarshal(o.Body, &v) != nil || v.Metadata.DeletionTimestamp != "" {
+	for _, v := range workload.Current[series.View](r.Driver, workload.Pods) {
+		if v.Metadata.DeletionTimestamp != "" {
 			return false
 		}
 		if i := slices.Index(r.versions, v.Metadata.Labels[driver.VersionLabel]); i >= 0 {

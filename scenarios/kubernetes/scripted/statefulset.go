@@ -6,9 +6,7 @@ import (
 	"slices"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/sourceref"
@@ -143,37 +141,14 @@ func (s statefulModel) basePrediction(in scenario.Input, c *simulation, _ series
 	return out
 }
 
-func (p *statefulParams) actor(st *driver.Driver) actor {
-	return statefulActor{workload.StatefulSetScript{StatefulSet: p.StatefulSetParams, Driver: st}}
-}
-
-type statefulActor struct{ workload.StatefulSetScript }
-
-func (a statefulActor) do(ctx context.Context, l phase) error {
-	switch l.verb {
-	case MoveScale:
-		return a.Patch(ctx, fmt.Sprintf(`{"spec":{"replicas":%d}}`, l.n))
-	case MovePartition:
-		return a.SetPartition(ctx, l.n)
-	case MoveDelete:
+func (p *statefulParams) actor(st *driver.Driver, timeout time.Duration) actor {
+	w := p.NewScript(st, timeout)
+	return actor{&w.Script, w.Deploy, w.WaitIdle, func(m move) workload.Action {
+		if m.verb == MovePartition {
+			return w.SetPartition(m.n)
+		}
 		pod := &corev1.Pod{}
-		pod.Namespace, pod.Name = a.Driver.Namespace, workload.PodName(l.n)
-		return a.Driver.Client.Delete(ctx, pod)
-	}
-	return a.Apply(ctx, l.template)
-}
-
-// WaitIdle waits until the controller has observed the last move and nothing changes.
-func (a statefulActor) WaitIdle(ctx context.Context, limit time.Duration) error {
-	var set appsv1.StatefulSet
-	if err := a.Driver.Client.Get(ctx, client.ObjectKey{Namespace: a.Driver.Namespace, Name: workload.ObjectName}, &set); err != nil {
-		return err
-	}
-	err := a.Driver.WaitFor(ctx, "our last write observed", workload.StatefulSets, limit, func(v *series.View) bool {
-		return int64(v.Metadata.Generation) >= set.Generation && workload.IsGenerationObserved(v)
-	})
-	if err != nil {
-		return err
-	}
-	return a.StatefulSetScript.WaitIdle(ctx, time.Second/2, limit)
+		pod.Namespace, pod.Name = st.Namespace, workload.PodName(m.n)
+		return func(ctx context.Context) error { return st.Client.Delete(ctx, pod) }
+	}}
 }

@@ -1,7 +1,6 @@
 package workload
 
 import (
-	"context"
 	"fmt"
 	"time"
 
@@ -9,7 +8,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/e2e-framework/klient/decoder"
@@ -96,14 +94,4 @@ func NewPDB(namespace string, minAvailable intstr.IntOrString) *policyv1.PodDisr
 			Selector:     &metav1.LabelSelector{MatchLabels: map[string]string{"app": ObjectName}},
 		},
 	}
-}
-
-// patch applies a JSON merge patch to the drill's object of the same kind as object.
-func patch(ctx context.Context, c client.Client, object client.Object, namespace, body string) error {
-	object.SetNamespace(namespace)
-	object.SetName(ObjectName)
-	if err := c.Patch(ctx, object, client.RawPatch(types.MergePatchType, []byte(body))); err != nil {
-		return fmt.Errorf("patching the %T: %w", object, err)
-	}
-	return nil
 }

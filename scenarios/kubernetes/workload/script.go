@@ -6,7 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -30,164 +31,179 @@ const (
 	ControllerTimeout = 30 * time.Second
 )
 
-// DeploymentScript provides the script actions for one Deployment.
-type DeploymentScript struct {
-	Deployment DeploymentParams
-	Driver     *driver.Driver
-	// App configures the test application on clusters with real pods.
-	App driver.AppConfig
+// IdleTime is how long objects must stay unchanged to count as idle.
+const IdleTime = 500 * time.Millisecond
 
+// An Action is one part of a script.
+type Action func(ctx context.Context) error
+
+// InOrder returns an action that runs the actions in order and stops at the first error.
+func InOrder(actions ...Action) Action {
+	return func(ctx context.Context) error {
+		for _, act := range actions {
+			if err := act(ctx); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
+// Do returns an action that calls f, which cannot fail. Scripts use it to change pod readiness.
+func Do(f func()) Action {
+	return func(context.Context) error { f(); return nil }
+}
+
+// Script is a list of steps on one workload, with the actions that Deployments and StatefulSets
+// share. Add, Step, Deploy and Finish append to the list, and Run runs it.
+type Script struct {
+	*driver.Driver
+	// Timeout limits each wait for the workload.
+	Timeout time.Duration
+
+	// resources lists the workload's resource, followed by those of the objects that it owns.
+	resources    []string
+	newObject    func() client.Object
+	historyLimit int
+	actions      []Action
 	// lastGeneration is the generation that the script's last write produced. The recorder may
 	// still hold an older, complete status, which must not be mistaken for the result of that write
 	// (Shopify/krane#325, argo-rollouts#1526).
 	lastGeneration int64
 }
 
-// Deploy creates the Deployment at a version and waits until its rollout is complete. A timeout
-// here makes the run invalid, because there is nothing to judge.
-func (s *DeploymentScript) Deploy(ctx context.Context, version string) error {
-	return s.Driver.RunStep(ctx, StepDeploy, func(ctx context.Context) error {
-		s.Driver.SetStartupTime(version, 0)
-		d, err := s.Deployment.BuildDeployment(s.Driver.Namespace, version)
-		if err != nil {
-			return err
-		}
-		s.Driver.ConfigureRealPods(&d.Spec.Template, s.App)
-		if err := s.Driver.Client.Create(ctx, d); err != nil {
-			return fmt.Errorf("creating the Deployment: %w", err)
-		}
-		s.lastGeneration = d.Generation
-		limit := s.Driver.AdjustTimeout(SetupTimeout + time.Duration(s.Deployment.MinReadySeconds)*time.Second)
-		if err := s.WaitComplete(ctx, version, limit); err != nil {
+// TimeoutFor returns the timeout for a script that is expected to take d.
+func TimeoutFor(d time.Duration) time.Duration { return 2*d + ControllerTimeout }
+
+// Add appends actions that belong to no step.
+func (s *Script) Add(actions ...Action) { s.actions = append(s.actions, actions...) }
+
+// Step appends a named, recorded step that consists of the actions.
+func (s *Script) Step(name string, actions ...Action) {
+	s.Add(func(ctx context.Context) error { return s.RunStep(ctx, name, InOrder(actions...)) })
+}
+
+// Run runs the script and stops at the first error.
+func (s *Script) Run(ctx context.Context) error { return InOrder(s.actions...)(ctx) }
+
+// Finish appends the quiet period and a step that verifies that the controller is still alive. That
+// step makes a spec change that affects no pod and waits until the controller has observed it.
+func (s *Script) Finish(quiet time.Duration) {
+	s.Step(StepQuiet, s.Quiet(quiet))
+	s.Step(StepLivenessCheck,
+		s.Patch(`{"metadata":{"labels":{%q:"yes"}},"spec":{"revisionHistoryLimit":%d}}`, LivenessCheckLabel, s.historyLimit+1),
+		s.Within(ControllerTimeout, s.Until("an answer", s.resources[0], func(v *series.View) bool {
+			value, _ := livenessConfirmed(v)
+			return value.Num == 1
+		})))
+}
+
+// Setup returns wait with another error: a timeout during the set-up makes the run invalid, because
+// there is nothing to judge.
+func Setup(wait Action) Action {
+	return func(ctx context.Context) error {
+		if err := wait(ctx); err != nil {
 			return fmt.Errorf("the set-up failed: %v", err)
 		}
 		return nil
-	})
-}
-
-// WaitComplete waits until the controller has observed the script's last write and reports that all
-// desired pods are at the version and available.
-func (s *DeploymentScript) WaitComplete(ctx context.Context, version string, limit time.Duration) error {
-	return s.Driver.WaitFor(ctx, version+" complete", Deployments, limit, func(v *series.View) bool {
-		return s.observedLastWrite(v) && IsRolloutComplete(v, version)
-	})
-}
-
-// observedLastWrite reports whether v includes the script's last write and the controller has
-// observed it.
-func (s *DeploymentScript) observedLastWrite(v *series.View) bool {
-	return v.Metadata.Name == ObjectName && int64(v.Metadata.Generation) >= s.lastGeneration && IsGenerationObserved(v)
-}
-
-// IsRolloutComplete reports whether the rollout of a template version is complete, by the criteria
-// of `kubectl rollout status` (DeploymentStatusViewer.Status,
-// k8s.io/kubectl/pkg/polymorphichelpers/rollout_status.go, v0.37.2).
-func IsRolloutComplete(v *series.View, version string) bool {
-	desired := int(number(v.Spec.Replicas))
-	return v.Metadata.Name == ObjectName && IsGenerationObserved(v) && v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version &&
-		v.Status.UpdatedReplicas == desired && v.Status.Replicas == desired && v.Status.AvailableReplicas == desired
-}
-
-// Apply changes the template to another version.
-func (s *DeploymentScript) Apply(ctx context.Context, version string) error {
-	return s.Patch(ctx, fmt.Sprintf(`{"spec":{"template":{"metadata":{"labels":{%q:%q}}}}}`, driver.VersionLabel, version))
-}
-
-// Restart does what `kubectl rollout restart` does, and also sets the version label to distinguish
-// old pods from new ones (k8s.io/kubectl/pkg/polymorphichelpers/objectrestarter.go:41, v0.37.2).
-func (s *DeploymentScript) Restart(ctx context.Context, version string) error {
-	at := s.Driver.Clock.Now().UTC().Format(time.RFC3339)
-	return s.Patch(ctx, fmt.Sprintf(`{"spec":{"template":{"metadata":{"annotations":{"kubectl.kubernetes.io/restartedAt":%q},"labels":{%q:%q}}}}}`,
-		at, driver.VersionLabel, version))
-}
-
-// Scale changes the number of replicas.
-func (s *DeploymentScript) Scale(ctx context.Context, replicas int) error {
-	return s.Patch(ctx, fmt.Sprintf(`{"spec":{"replicas":%d}}`, replicas))
-}
-
-// Patch applies a JSON merge patch to the Deployment.
-func (s *DeploymentScript) Patch(ctx context.Context, body string) error {
-	d := &appsv1.Deployment{}
-	if err := patch(ctx, s.Driver.Client, d, s.Driver.Namespace, body); err != nil {
-		return err
 	}
-	s.lastGeneration = d.Generation
+}
+
+// create creates the workload.
+func (s *Script) create(ctx context.Context, kind string, object client.Object) error {
+	if err := s.Client.Create(ctx, object); err != nil {
+		return fmt.Errorf("creating the %s: %w", kind, err)
+	}
+	s.lastGeneration = object.GetGeneration()
 	return nil
 }
 
-// WaitIdle waits until the controllers are idle: the script's last write is observed, every
-// ReplicaSet has its desired pods, all ready pods are available, no pod is terminating, and nothing
-// has changed for half a second.
-func (s *DeploymentScript) WaitIdle(ctx context.Context, limit time.Duration) error {
-	begin := s.Driver.Clock.Now()
-	if err := s.Driver.WaitFor(ctx, "our last write observed", Deployments, limit, s.observedLastWrite); err != nil {
-		return err
+// Patch formats a JSON merge patch and applies it to the workload.
+func (s *Script) Patch(format string, args ...any) Action {
+	body := fmt.Sprintf(format, args...)
+	return func(ctx context.Context) error {
+		object := s.newObject()
+		object.SetNamespace(s.Namespace)
+		object.SetName(ObjectName)
+		if err := s.Client.Patch(ctx, object, client.RawPatch(types.MergePatchType, []byte(body))); err != nil {
+			return fmt.Errorf("patching the %T: %w", object, err)
+		}
+		s.lastGeneration = object.GetGeneration()
+		return nil
 	}
-	for {
-		for _, resource := range []string{Deployments, ReplicaSets, Pods} {
-			if err := s.Driver.WaitUnchanged(ctx, resource, 500*time.Millisecond, limit); err != nil {
+}
+
+// Apply changes the template to another version.
+func (s *Script) Apply(version string) Action {
+	return s.Patch(`{"spec":{"template":{"metadata":{"labels":{%q:%q}}}}}`, driver.VersionLabel, version)
+}
+
+// Scale changes the number of replicas.
+func (s *Script) Scale(replicas int) Action { return s.Patch(`{"spec":{"replicas":%d}}`, replicas) }
+
+// ReadyAfter makes each simulated pod of the version ready d after it starts running.
+func (s *Script) ReadyAfter(version string, d time.Duration) Action {
+	return Do(func() { s.SetStartupTime(version, d) })
+}
+
+// KeepReady keeps the given number of pods of the version ready.
+func (s *Script) KeepReady(version string, pods int) Action {
+	return Do(func() { s.Readiness.KeepReady(version, pods) })
+}
+
+// Within runs the actions with another timeout.
+func (s *Script) Within(timeout time.Duration, actions ...Action) Action {
+	return func(ctx context.Context) error {
+		defer func(before time.Duration) { s.Timeout = before }(s.Timeout)
+		s.Timeout = timeout
+		return InOrder(actions...)(ctx)
+	}
+}
+
+// Until waits until an object of the resource satisfies match. what describes that state.
+func (s *Script) Until(what, resource string, match func(v *series.View) bool) Action {
+	return func(ctx context.Context) error { return s.WaitFor(ctx, what, resource, s.Timeout, match) }
+}
+
+// Pause waits for d.
+func (s *Script) Pause(d time.Duration) Action {
+	return func(ctx context.Context) error { return s.Sleep(ctx, d) }
+}
+
+// Quiet waits until the controllers have been alive for d.
+func (s *Script) Quiet(d time.Duration) Action {
+	return func(ctx context.Context) error { return s.WaitQuietPeriod(ctx, d) }
+}
+
+// Unchanged waits until the workload and the objects that it owns have not changed for d.
+func (s *Script) Unchanged(d time.Duration) Action {
+	return func(ctx context.Context) error {
+		for _, resource := range s.resources {
+			if err := s.WaitUnchanged(ctx, resource, d, s.Timeout); err != nil {
 				return err
 			}
 		}
-		switch {
-		case s.replicaSetsConverged() && s.allMatch(Pods, isLive):
-			return nil
-		case s.Driver.Clock.Since(begin) > limit:
-			return fmt.Errorf("ReplicaSets with the pods that they want, and no other: %w within %s", driver.ErrNotReached, limit)
+		return nil
+	}
+}
+
+// waitObserved waits until the controller has observed the script's last write.
+func (s *Script) waitObserved(ctx context.Context) error {
+	return s.WaitFor(ctx, "our last write observed", s.resources[0], s.Timeout, s.observedLastWrite)
+}
+
+func (s *Script) observedLastWrite(v *series.View) bool {
+	return v.Metadata.Name == ObjectName && int64(v.Metadata.Generation) >= s.lastGeneration && IsGenerationObserved(v)
+}
+
+// Current returns the recorder's current objects of a resource, sorted by name.
+func Current[T any](st *driver.Driver, resource string) []T {
+	var out []T
+	for _, o := range st.Recorder.Objects(resource, st.Namespace) {
+		var object T
+		if json.Unmarshal(o.Body, &object) == nil {
+			out = append(out, object)
 		}
 	}
-}
-
-// replicaSetsConverged reports whether every ReplicaSet has its desired number of pods and all its
-// ready pods are available.
-func (s *DeploymentScript) replicaSetsConverged() bool {
-	return s.allMatch(ReplicaSets, func(v *series.View) bool {
-		return IsGenerationObserved(v) && v.Status.Replicas == int(number(v.Spec.Replicas)) &&
-			v.Status.ReadyReplicas == v.Status.AvailableReplicas
-	})
-}
-
-// allMatch reports whether all current objects of the resource satisfy match.
-func (s *DeploymentScript) allMatch(resource string, match func(v *series.View) bool) bool {
-	for _, o := range s.Driver.Recorder.Objects(resource, s.Driver.Namespace) {
-		var v series.View
-		if json.Unmarshal(o.Body, &v) != nil || !match(&v) {
-			return false
-		}
-	}
-	return true
-}
-
-// Finish waits for the quiet period and then verifies that the controller is still alive.
-func (s *DeploymentScript) Finish(ctx context.Context, quiet time.Duration) error {
-	if err := s.Driver.RunStep(ctx, StepQuiet, func(ctx context.Context) error {
-		return s.Driver.WaitQuietPeriod(ctx, quiet)
-	}); err != nil {
-		return err
-	}
-	return s.Driver.RunStep(ctx, StepLivenessCheck, s.checkLiveness)
-}
-
-// checkLiveness makes a spec change that affects no pod and waits until the controller has observed
-// it.
-func (s *DeploymentScript) checkLiveness(ctx context.Context) error {
-	body := fmt.Sprintf(`{"metadata":{"labels":{%q:"yes"}},"spec":{"revisionHistoryLimit":%d}}`, LivenessCheckLabel,
-		s.Deployment.RevisionHistoryLimit+1)
-	if err := s.Patch(ctx, body); err != nil {
-		return err
-	}
-	return s.Driver.WaitFor(ctx, "an answer", Deployments, ControllerTimeout, func(v *series.View) bool {
-		value, _ := livenessConfirmed(v)
-		return value.Num == 1
-	})
-}
-
-// WaitSettled waits until the version's rollout is complete, all other pods are gone and the
-// controllers are idle.
-func (s *DeploymentScript) WaitSettled(ctx context.Context, version string, limit time.Duration) error {
-	if err := s.WaitComplete(ctx, version, limit); err != nil {
-		return err
-	}
-	return s.WaitIdle(ctx, limit)
+	return out
 }

@@ -75,26 +75,24 @@ func service(namespace string) *corev1.Service {
 // baselineDuration is how long requests are sent before the script changes any pod.
 const baselineDuration = 3 * time.Second
 
-// StartRequests returns an action that starts sending requests to the pods through their Service.
-func (s *DeploymentScript) StartRequests(p ServingParams) Action {
-	if !p.SendsRequests(s.Driver.Capabilities) {
-		return func(context.Context) error { return nil }
+// StartRequests appends the steps that start sending requests to the pods through their Service.
+func (s *DeploymentScript) StartRequests(p ServingParams) {
+	if !p.SendsRequests(s.Capabilities) {
+		return
 	}
-	start := s.Step(StepStartRequests, func(ctx context.Context) error {
-		if err := s.Driver.Client.Create(ctx, service(s.Driver.Namespace)); err != nil {
+	s.Step(StepStartRequests, func(ctx context.Context) error {
+		if err := s.Client.Create(ctx, service(s.Namespace)); err != nil {
 			return err
 		}
-		return s.Driver.Traffic.Start(ctx, driver.TrafficConfig{Client: driver.HTTPClient, Service: ObjectName,
+		return s.Traffic.Start(ctx, driver.TrafficConfig{Client: driver.HTTPClient, Service: ObjectName,
 			Port: 80, Rate: p.Rate, Timeout: scenario.RequestTimeout})
 	})
-	wait := s.Step(StepBaselineTraffic, func(ctx context.Context) error { return s.Driver.Sleep(ctx, baselineDuration) })
-	return func(ctx context.Context) error { return RunInOrder(ctx, start, wait) }
+	s.Step(StepBaselineTraffic, s.Pause(baselineDuration))
 }
 
-// StopRequests returns an action that stops the requests.
-func (s *DeploymentScript) StopRequests(p ServingParams) Action {
-	if !p.SendsRequests(s.Driver.Capabilities) {
-		return func(context.Context) error { return nil }
+// StopRequests appends the step that stops the requests.
+func (s *DeploymentScript) StopRequests(p ServingParams) {
+	if p.SendsRequests(s.Capabilities) {
+		s.Step(StepStopRequests, s.Traffic.Stop)
 	}
-	return s.Step(StepStopRequests, s.Driver.Traffic.Stop)
 }

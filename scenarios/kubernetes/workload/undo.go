@@ -23,10 +23,10 @@ import (
 // ReplicaSet annotations such as the change cause, because drills set none.
 func (s *DeploymentScript) Undo(ctx context.Context, revision int) (string, error) {
 	d, sets := &appsv1.Deployment{}, &appsv1.ReplicaSetList{}
-	if err := s.Driver.Client.Get(ctx, client.ObjectKey{Namespace: s.Driver.Namespace, Name: ObjectName}, d); err != nil {
+	if err := s.Client.Get(ctx, client.ObjectKey{Namespace: s.Namespace, Name: ObjectName}, d); err != nil {
 		return "", err
 	}
-	if err := s.Driver.Client.List(ctx, sets, client.InNamespace(s.Driver.Namespace)); err != nil {
+	if err := s.Client.List(ctx, sets, client.InNamespace(s.Namespace)); err != nil {
 		return "", err
 	}
 	template, err := templateOf(d, sets.Items, revision)
@@ -41,7 +41,7 @@ func (s *DeploymentScript) Undo(ctx context.Context, revision int) (string, erro
 	if err != nil {
 		return "", err
 	}
-	if err := s.Driver.Client.Patch(ctx, d, client.RawPatch(types.JSONPatchType, body)); err != nil {
+	if err := s.Client.Patch(ctx, d, client.RawPatch(types.JSONPatchType, body)); err != nil {
 		return "", fmt.Errorf("undoing the Deployment: %w", err)
 	}
 	s.lastGeneration = d.Generation

@@ -1,0 +1,107 @@
+package workload
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario/driver"
+)
+
+// DeploymentScript is a Script for one Deployment.
+type DeploymentScript struct {
+	Script
+	Deployment DeploymentParams
+	// App configures the test application on clusters with real pods.
+	App driver.AppConfig
+}
+
+// NewScript returns an empty script for the Deployment.
+func (p DeploymentParams) NewScript(st *driver.Driver, timeout time.Duration) *DeploymentScript {
+	return &DeploymentScript{Deployment: p, Script: Script{
+		Driver: st, Timeout: st.AdjustTimeout(timeout), resources: []string{Deployments, ReplicaSets, Pods},
+		newObject: func() client.Object { return &appsv1.Deployment{} }, historyLimit: p.RevisionHistoryLimit,
+	}}
+}
+
+// Deploy appends the step that creates the Deployment at V1.
+func (s *DeploymentScript) Deploy() { s.Step(StepDeploy, s.Create(func(*corev1.PodSpec) {})) }
+
+// Create creates the Deployment at V1, with the pod spec changed by edit, and waits until its
+// rollout is complete.
+func (s *DeploymentScript) Create(edit func(*corev1.PodSpec)) Action {
+	create := func(ctx context.Context) error {
+		d, err := s.Deployment.BuildDeployment(s.Namespace, V1)
+		if err != nil {
+			return err
+		}
+		s.ConfigureRealPods(&d.Spec.Template, s.App)
+		edit(&d.Spec.Template.Spec)
+		return s.create(ctx, "Deployment", d)
+	}
+	timeout := s.AdjustTimeout(SetupTimeout + time.Duration(s.Deployment.MinReadySeconds)*time.Second)
+	return InOrder(s.ReadyAfter(V1, 0), create, Setup(s.Within(timeout, s.Complete(V1))))
+}
+
+// Complete waits until the controller has observed the script's last write and reports that all
+// desired pods are at the version and available.
+func (s *DeploymentScript) Complete(version string) Action {
+	return s.Until(version+" complete", Deployments, func(v *series.View) bool {
+		return s.observedLastWrite(v) && IsRolloutComplete(v, version)
+	})
+}
+
+// IsRolloutComplete reports whether the rollout of a template version is complete, by the criteria
+// of `kubectl rollout status` (DeploymentStatusViewer.Status,
+// k8s.io/kubectl/pkg/polymorphichelpers/rollout_status.go, v0.37.2).
+func IsRolloutComplete(v *series.View, version string) bool {
+	desired := int(number(v.Spec.Replicas))
+	return v.Metadata.Name == ObjectName && IsGenerationObserved(v) && v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version &&
+		v.Status.UpdatedReplicas == desired && v.Status.Replicas == desired && v.Status.AvailableReplicas == desired
+}
+
+// Restart does what `kubectl rollout restart` does, and also sets the version label to distinguish
+// old pods from new ones (k8s.io/kubectl/pkg/polymorphichelpers/objectrestarter.go:41, v0.37.2).
+func (s *DeploymentScript) Restart(version string) Action {
+	return func(ctx context.Context) error {
+		return s.Patch(`{"spec":{"template":{"metadata":{"annotations":{"kubectl.kubernetes.io/restartedAt":%q},"labels":{%q:%q}}}}}`,
+			s.Clock.Now().UTC().Format(time.RFC3339), driver.VersionLabel, version)(ctx)
+	}
+}
+
+// WaitIdle waits until the controllers are idle: the script's last write is observed, every
+// ReplicaSet has its desired pods, all ready pods are available, no pod is terminating, and nothing
+// has changed for IdleTime.
+func (s *DeploymentScript) WaitIdle(ctx context.Context) error {
+	begin := s.Clock.Now()
+	if err := s.waitObserved(ctx); err != nil {
+		return err
+	}
+	for {
+		if err := s.Unchanged(IdleTime)(ctx); err != nil || s.hasConverged() {
+			return err
+		}
+		if s.Clock.Since(begin) > s.Timeout {
+			return fmt.Errorf("ReplicaSets with the pods that they want, and no other: %w within %s", driver.ErrNotReached, s.Timeout)
+		}
+	}
+}
+
+func (s *DeploymentScript) hasConverged() bool {
+	return !slices.ContainsFunc(Current[series.View](s.Driver, ReplicaSets), func(v series.View) bool {
+		return !IsGenerationObserved(&v) || v.Status.Replicas != int(number(v.Spec.Replicas)) ||
+			v.Status.ReadyReplicas != v.Status.AvailableReplicas
+	}) && !slices.ContainsFunc(Current[series.View](s.Driver, Pods), func(v series.View) bool { return !isLive(&v) })
+}
+
+// Settled waits until the version's rollout is complete, all other pods are gone and the
+// controllers are idle.
+func (s *DeploymentScript) Settled(version string) Action {
+	return InOrder(s.Complete(version), s.WaitIdle)
+}
