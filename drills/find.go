@@ -45,10 +45,10 @@ const ScenarioPrefix = "scenario:"
 // Stdin is the drill name that selects standard input.
 const Stdin = "-"
 
-// Find resolves a command-line argument to a drill: a file, Stdin, a built-in drill, or a scenario
-// with its defaults. A path (it contains a slash or has a YAML or JSON extension) always means a
-// file. A drill takes precedence over a scenario of the same name, unless the name starts with
-// ScenarioPrefix.
+// Find resolves a command-line argument to a drill: a file, StdinName, a built-in drill, or a
+// scenario with its defaults. A path (it contains a slash or has a YAML or JSON extension) always
+// means a file. A drill takes precedence over a scenario of the same name, unless the name starts
+// with ScenarioPrefix.
 func Find(arg string) (*Drill, error) {
 	name, scenario := strings.CutPrefix(arg, ScenarioPrefix)
 	switch {

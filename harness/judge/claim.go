@@ -72,7 +72,7 @@ type Prediction struct {
 	Model string
 	// Notes are caveats to show in every report, for example that no model covers the version.
 	Notes []string
-	// NoOpMoves counts the moves of the script that find nothing to act on.
+	// NoOpMoves counts the scenario's moves (scripted actions) that have nothing to act on.
 	NoOpMoves int
 	// Definitions define the series that claims, guards and charts read.
 	Definitions []series.Definition
@@ -125,7 +125,8 @@ type Chart struct {
 type Panel struct {
 	Title string
 	Unit  string
-	// None is the text shown instead of the plot if no SparseArea line ever rises above zero.
+	// None is the text shown instead of the plot when every series drawn as a SparseArea stays at
+	// zero.
 	None  string
 	Lines []Line
 	// SeriesPrefix plots every series with this prefix, in addition to Lines. It is for per-replica
@@ -178,7 +179,7 @@ type Finding struct {
 	Why string
 	// At is when the deciding state was received, or nil if there is none.
 	At *time.Duration
-	// Objects references the object versions that decided the result.
+	// Objects identifies the recorded Kubernetes object versions that determined the result.
 	Objects []string
 	// Samples is the number of data points behind the finding.
 	Samples int

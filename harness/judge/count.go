@@ -8,18 +8,17 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Unbounded is the Max of a Count or Growth with no upper limit.
+// Unbounded is the Max of a EventCountCheck or CounterGrowthCheck with no upper limit.
 const Unbounded = math.MaxInt32
 
-// Count checks the number of events of a series in the window.
-//
-// A missing event proves nothing if the source was not recorded: a log that was never read has no
-// errors either. LivenessSeries therefore names a series that must have points in the window.
-// Without it, a count of zero is inconclusive. For is how long every component must have been
-// running in the window, as in Quiet; zero disables that requirement.
+// Count checks the number of events of a series in the window. A missing event proves nothing if
+// the source was not recorded: a log that was never read has no errors either. LivenessSeries
+// therefore names a series that must have points in the window. Without it, a count of zero is
+// inconclusive. MinWindowLength is how long every component must have been running in the window,
+// as in NoChangeCheck; zero disables that requirement.
 type Count struct {
 	Of             string
-	Min, Max       int // Max may be Unbounded
+	Min, Max       int // Max may be UnboundedCount
 	LivenessSeries string
 	For            time.Duration
 	Window         series.Window

@@ -7,8 +7,8 @@ type DecisiveParam struct {
 	Guard string
 	// Changing Param from Current to Alternative flips the result.
 	Param, Current, Alternative string
-	// Worst is the guard's worst value with Alternative, and Safe reports whether it is within the
-	// limit.
+	// Worst is the guard's predicted worst value if the parameter is set to Alternative.
+	// SafeWithAlternative reports whether that value is within the guard's limit.
 	Worst float64
 	Safe  bool
 }

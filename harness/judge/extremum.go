@@ -18,7 +18,7 @@ type Extremum struct {
 	Window series.Window
 }
 
-// FirstAt is the expected value of another series when an Extremum is first reached.
+// FirstAt is the expected value of another series when an ConditionalMaxCheck is first reached.
 type FirstAt struct {
 	Of   string
 	Want float64

@@ -8,11 +8,11 @@ import (
 )
 
 // Growth checks that a counter, such as a controller's reconcile count, grows by Min to Max
-// (inclusive) in the window. Samplers record only changes, so Alive and For distinguish a constant
-// counter from one that was not sampled, as in Quiet.
+// (inclusive) in the window. Samplers record only changes, so LivenessSeries and MinWindowLength
+// distinguish a constant counter from one that was not sampled, as in NoChangeCheck.
 type Growth struct {
 	Of         string
-	Min, Max   float64 // Max may be Unbounded
+	Min, Max   float64 // Max may be UnboundedCount
 	For        time.Duration
 	Alive      string
 	MaxSilence time.Duration

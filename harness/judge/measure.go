@@ -28,7 +28,8 @@ type Measure struct {
 	Level float64
 }
 
-// Period is a named window, optionally narrowed to the times when all While conditions hold.
+// Period is a named window, optionally narrowed to the times when all WhileConditions conditions
+// hold.
 type Period struct {
 	Name   string
 	While  []Cond
@@ -41,10 +42,10 @@ type Delay struct {
 	Name string
 	// From names the series of the weight, in percent.
 	From string
-	// To names the series that follows From. It is empty if Answers is set.
+	// To names the series that follows WeightSeries. It is empty if ResponseTarget is set.
 	To string
-	// Answers selects the requests that the weight applies to. A single response reveals only a
-	// change from 0 or from 100, and only if the request rate is high enough.
+	// Answers selects the requests whose responses reveal a weight change. One response can reveal
+	// only a change from 0 % or from 100 %, and only if the request rate is high enough.
 	Answers *RequestTarget
 	// Within is the longest time to wait for a change to arrive.
 	Within time.Duration
@@ -62,7 +63,7 @@ type MeasureResult struct {
 // PeriodResult summarizes the requests in the bins that lie entirely inside a Period.
 type PeriodResult struct {
 	Name string `json:"name"`
-	// Seconds is the total length of those bins.
+	// Seconds is the total length of the request intervals that the result covers.
 	Seconds  float64             `json:"seconds"`
 	Due      int64               `json:"due"`
 	Served   int64               `json:"answered"`
@@ -103,13 +104,14 @@ type PodResult struct {
 // DelayResult summarizes the propagation delays of a Delay, in seconds.
 type DelayResult struct {
 	Name string `json:"name"`
-	// Changes counts the weight changes, and N those that could be measured.
+	// Changes counts the traffic weight changes. MeasuredChanges counts those whose propagation
+	// delay could be measured.
 	Changes int     `json:"changes"`
 	N       int     `json:"n"`
 	Min     float64 `json:"min"`
 	Median  float64 `json:"median"`
 	Max     float64 `json:"max"`
-	// Error is the maximum overestimate of a delay.
+	// Error is the maximum amount, in seconds, by which a measured delay may exceed the true delay.
 	Error float64 `json:"error"`
 	Note  string  `json:"note,omitempty"`
 }

@@ -8,9 +8,10 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Propagated checks that series To follows every change of series From within a limit, for example
-// that istiod delivers each stored weight. A change that is superseded within the limit need not
-// arrive. Neither does a following change back to the value that To still has.
+// Propagated checks that series FollowerSeries follows every change of series SourceSeries within a
+// limit, for example that istiod delivers each stored weight. A change that is superseded within
+// the limit need not arrive. Neither does a following change back to the value that FollowerSeries
+// still has.
 type Propagated struct {
 	From, To string
 	Within   time.Duration
@@ -47,7 +48,8 @@ type propagation struct {
 	change  series.Point
 	at      series.Point
 	arrived bool
-	// overtaken reports that the next change came within the limit.
+	// overtaken reports that the source series changed again before the propagation time limit had
+	// passed.
 	overtaken bool
 	// already reports that the other series still had the value, because the previous change never
 	// arrived.
@@ -89,7 +91,8 @@ func matchChanges(from, to *series.Series, in series.Interval, within time.Durat
 	return out
 }
 
-// repeated reports whether a later change set the same value before it was delivered.
+// repeated reports whether a later change of the source series set the same value before that value
+// was delivered.
 func repeated(later []series.Point, delivered series.Point) bool {
 	return slices.ContainsFunc(later, func(p series.Point) bool { return p.Value == delivered.Value && p.T <= delivered.T })
 }

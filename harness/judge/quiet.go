@@ -9,11 +9,10 @@ import (
 )
 
 // Quiet checks that none of the series changes from the start of the window until the script's next
-// step. Many faults begin only after an update appears to be complete.
-//
-// Inactivity proves something only while the components are running. Every component with
-// heartbeats, except AbsentComponent, must have run for at least For. Alive optionally names a
-// series that changes constantly and must not pause for longer than MaxSilence. Proof optionally
+// step. Many faults begin only after an update appears to be complete. Inactivity proves something
+// only while the components are running. Every component with heartbeats, except AbsentComponent,
+// must have run for at least MinQuietDuration. LivenessSeries optionally names a series that
+// changes constantly and must not pause for longer than MaxSilence. LivenessProof optionally
 // requires the component to react to a later request.
 type Quiet struct {
 	Of              []string

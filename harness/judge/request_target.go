@@ -27,8 +27,8 @@ const DefaultLevel = 0.999
 
 // targetCounts counts the requests for a RequestTarget.
 type targetCounts struct {
-	// n counts all requests except races. k counts those routed to the version, whether they
-	// succeeded or failed.
+	// n counts all requests except those that failed with recording.CauseClientRace. k counts those
+	// routed to the version, whether they succeeded or failed.
 	n, k int64
 	// unknown counts failures that cannot be attributed to any version.
 	unknown int64
@@ -71,8 +71,8 @@ func (a targetCounts) interval(level float64) (low, high float64) {
 	return low, high
 }
 
-// ShareEstimate is a measured share of requests (K of N) with its binomial confidence interval in
-// percent.
+// ShareEstimate is a measured share of requests (MatchingRequests of TotalRequests) with its
+// binomial confidence interval in percent.
 type ShareEstimate struct {
 	N       int64   `json:"n"`
 	K       int64   `json:"k"`

@@ -28,24 +28,24 @@ type Requests struct {
 	// Versions limits the count to responses from these versions. Empty means all.
 	Versions []string
 	// Causes limits the count to failures with these causes. Empty means all except
-	// recording.ClientRace, which is not a fault of the system under test.
+	// recording.CauseClientRace, which is not a fault of the system under test.
 	Causes   []recording.Cause
 	Min, Max int64
 	Window   series.Window
-	// Part optionally narrows the window. Only bins entirely inside the part count, because its
-	// bounds are no more precise than a bin.
+	// Part optionally narrows the window to certain periods. Only request intervals entirely inside
+	// those periods count, because the periods' bounds are no more precise than one interval.
 	Part *WindowPart
 }
 
-// WindowPart selects the periods of a window in which all While conditions hold. From and To shift
-// the start and end of each period. Outside inverts the selection.
+// WindowPart selects the periods of a window in which all WhileConditions conditions hold.
+// StartOffset and EndOffset shift the start and end of each period. Inverted inverts the selection.
 type WindowPart struct {
 	While    []Cond
 	From, To time.Duration
 	Outside  bool
 }
 
-// Unlimited is the Max of a Requests check with no upper limit.
+// Unlimited is the Max of a RequestCountCheck check with no upper limit.
 const Unlimited = math.MaxInt64
 
 // NoFailures returns a check that no request of the client fails with these causes in the window.

@@ -9,7 +9,8 @@ import (
 )
 
 // Sequence checks that a series takes exactly the given values, in order. For event series,
-// LivenessSeries works as in Count: if it has points, an empty sequence is a valid observation.
+// LivenessSeries works as in EventCountCheck: if it has points, an empty sequence is a valid
+// observation.
 type Sequence struct {
 	Of             string
 	Want           []series.Value

@@ -21,18 +21,19 @@ type TrafficShare struct {
 	// Weight names the series of the version's delivered weight, in percent. Requests are ignored
 	// while a gap makes the weight uncertain.
 	Weight string
-	// TargetSeries name the series that show what the route's targets select. A change in one also
-	// starts a new segment, because it takes as long to propagate as a weight.
+	// TargetSeries names the series that track which pods the route's destinations select. A change
+	// in one starts a new measurement segment, because it takes as long to propagate as a weight
+	// change.
 	TargetSeries []string
 	// Propagation is the time ignored at the start of each segment, while responses may still
 	// follow the old weight. PropagationBasis cites the source of that number.
 	Propagation      time.Duration
 	PropagationBasis string
 	// Level is the confidence level over all segments (Bonferroni correction). It defaults to
-	// DefaultLevel.
+	// DefaultConfidenceLevel.
 	Level float64
 	// Resolution is the deviation, in percentage points, that the total number of requests must be
-	// able to detect. It defaults to DefaultResolution.
+	// able to detect. It defaults to DefaultShareResolution.
 	Resolution float64
 	Window     series.Window
 }
@@ -68,7 +69,8 @@ type segment struct {
 	leftOut int64
 	// level is the confidence level of this segment alone.
 	level float64
-	// stray is the first bin with a request that a weight of 0 or 100 rules out.
+	// stray is the first request interval with a request that should be impossible at a weight of 0
+	// % or 100 %.
 	stray *series.Bin
 }
 

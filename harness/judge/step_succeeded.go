@@ -2,7 +2,7 @@ package judge
 
 import "reckon.dev/reckon/harness/recording/series"
 
-// StepSucceeded checks that a step of the script ended without an error.
+// StepSucceeded checks that the named step of a scenario ended without an error.
 type StepSucceeded struct{ Step string }
 
 func (StepSucceeded) Predicted() string        { return "yes" }

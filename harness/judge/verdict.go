@@ -55,7 +55,7 @@ type Verdict struct {
 	Notes         []string              `json:"notes,omitempty"`
 	Components    []recording.Component `json:"components"`
 	Cluster       recording.Cluster     `json:"cluster"`
-	// Facts is the number of records in the recording, and LastedSec is its duration.
+	// Facts is the number of records in the recording, and DurationSec is its duration.
 	Facts     int64   `json:"facts"`
 	LastedSec float64 `json:"lastedSeconds"`
 }
@@ -210,8 +210,8 @@ func (g Guard) eval(set *series.Set) (GuardResult, error) {
 	return r, err
 }
 
-// checkPunctuality notes how many bins the client sent late. It makes the result inconclusive if
-// more than half were late.
+// checkPunctuality notes in how many request intervals the load client sent late. It makes the
+// result inconclusive if more than half of the intervals were late.
 func (g Guard) checkPunctuality(set *series.Set, r *GuardResult) {
 	in, ok := set.Resolve(g.Window)
 	if !ok {

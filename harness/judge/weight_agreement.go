@@ -13,22 +13,24 @@ import (
 // explains it.
 type WeightAgreement struct {
 	RequestTarget
-	// Status, Stored and Delivered name the weight's series, in percent, for the Rollout status,
-	// the VirtualService and istiod. An empty name skips that hop.
+	// Status, VirtualServiceSeries and DeliveredSeries name the weight's series, in percent, for
+	// the Rollout status, the VirtualService and istiod. An empty name skips that hop.
 	Status, Stored, Delivered string
 	// Intended names the series that responses are compared with, in percent. It defaults to
-	// Delivered. Set it if other routes also reach the version, as when a canary has become stable.
+	// DeliveredSeries. Set it if other routes also reach the version, as when a canary has become
+	// stable.
 	Intended string
-	// TargetSeries name the series that show what the route's targets select. Responses may also
-	// lag behind a change in one of these.
+	// TargetSeries names the series that track which pods the route's destinations select.
+	// Responses may lag behind a change in one of them, as they do behind a weight change.
 	TargetSeries []string
-	// Limits sets how long each pair of adjacent hops may disagree.
+	// Limits sets how long a weight change may take to pass from the Rollout status to the
+	// VirtualService, from there to istiod's clients, and from there to responses.
 	Limits LagLimits
 	// Over is the sliding window in which a share is counted; the default is 1 s. For weights
 	// between 0 and 100 it is also the time resolution of a disagreement.
 	Over time.Duration
 	// Level is the confidence level over all windows (Bonferroni correction). It defaults to
-	// DefaultLevel.
+	// DefaultConfidenceLevel.
 	Level float64
 	// Resolvable is an optional condition that holds while the client can resolve every target of
 	// its route, for example while the DestinationRule has the subset.
@@ -37,11 +39,12 @@ type WeightAgreement struct {
 }
 
 // LagLimits holds the maximum lag of each hop: from the Rollout status to the VirtualService
-// (Write), from there to istiod's clients (Deliver), and from there to responses (Answer).
+// (StatusToVirtualService), from there to istiod's clients (VirtualServiceToClient), and from there
+// to responses (ClientToResponses).
 type LagLimits struct{ Write, Deliver, Answer time.Duration }
 
 // Disagreement is a period in which two adjacent hops had different weights for longer than their
-// limit. The weights are those at its start; Served covers the whole period.
+// limit. The weights are those at its start; ServedShare covers the whole period.
 type Disagreement struct {
 	// Claim is the id of the claim that found it.
 	Claim   string  `json:"claim"`
@@ -49,13 +52,15 @@ type Disagreement struct {
 	ForSec  float64 `json:"forSeconds"`
 	// Ongoing reports that the disagreement lasted until the end of the window.
 	Ongoing bool `json:"ongoing,omitempty"`
-	// Between names the two hops that disagreed.
+	// Between names the two adjacent sources of the traffic weight that disagreed, such as "status
+	// and VirtualService".
 	Between string `json:"between"`
 	// The weights are in percent, or nil if unknown.
 	Status    *float64 `json:"status,omitempty"`
 	Stored    *float64 `json:"stored,omitempty"`
 	Delivered *float64 `json:"delivered,omitempty"`
-	// Intended is the share that the version should get, if it is not Delivered.
+	// Intended is the percentage of requests that the version should get. It is set only if that is
+	// not the weight that istiod delivered.
 	Intended *float64       `json:"meant,omitempty"`
 	Served   *ShareEstimate `json:"answered,omitempty"`
 	Cause    string         `json:"cause"`
@@ -68,7 +73,7 @@ type Disagreement struct {
 // Unexplained is the Cause of a disagreement that the recording does not explain.
 const Unexplained = "unexplained"
 
-// Values of Disagreement.Between.
+// Values of Disagreement.HopPair.
 const (
 	BetweenStatusAndStored    = "status and VirtualService"
 	BetweenStoredAndDelivered = "VirtualService and istiod"

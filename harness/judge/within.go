@@ -7,8 +7,8 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Within checks that the time from when From first holds until To next holds is between Min and
-// Max.
+// Within checks that the time from when StartCondition first holds until EndCondition next holds is
+// between Min and Max.
 type Within struct {
 	From, To Cond
 	Min, Max time.Duration

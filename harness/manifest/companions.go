@@ -68,7 +68,7 @@ func (f *Set) PodTemplate(w Object) map[string]any {
 }
 
 // CompanionsOf returns the PodDisruptionBudgets that may select a workload's pods, and its
-// autoscaler. Among objects with the same name it chooses as Scaler does.
+// autoscaler. Among objects with the same name it chooses as AutoscalerFor does.
 func (f *Set) CompanionsOf(w Object) []Object {
 	named := map[string][]Object{}
 	for _, key := range pdbKeys(w, MapAt(f.PodTemplate(w), "metadata", "labels")) {

@@ -30,7 +30,8 @@ type FieldWarning struct {
 }
 
 // FieldWarnings returns the unknown and the duplicated fields of a workload, an autoscaler or a
-// PodDisruptionBudget. An export has none: a server has validated it, and may know newer fields.
+// PodDisruptionBudget. It returns none for an object exported from a cluster, because the API
+// server has validated that object and may know newer fields.
 func (o Object) FieldWarnings() []FieldWarning {
 	apiType := apiTypes[o.GetAPIVersion()+" "+o.GetKind()]
 	if apiType == nil || o.Exported {

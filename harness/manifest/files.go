@@ -28,8 +28,8 @@ const Stdin = "-"
 
 // Size limits of manifests. docs/limits.md lists them.
 const (
-	// MaxFileSize is for a file that the user names, and for standard input. It leaves room for
-	// the export of a large cluster.
+	// MaxFileSize is the size limit for a file that the user names, and for standard input. It
+	// leaves room for the export of a large cluster.
 	MaxFileSize = 512 * bounded.MiB
 	// maxFoundSize is for a file that is found in a directory, and maxTotalSize for all files.
 	maxFoundSize = 128 * bounded.MiB
@@ -246,7 +246,7 @@ func (r *reader) unreadable(name string, err error) {
 	r.files = append(r.files, &file{Parsed: Parsed{Problems: []Remark{Unreadable(name, err)}}})
 }
 
-// Unreadable returns the problem of a file that could not be read.
+// Unreadable returns a Remark that reports that a file could not be read.
 func Unreadable(name string, err error) Remark {
 	return Remark{filepath.ToSlash(name), fmt.Sprintf("cannot be read: %v", err)}
 }

@@ -30,7 +30,7 @@ type textRef struct {
 // Find returns the position of a field, or of its nearest ancestor if the field is not set.
 func (o Object) Find(path ...string) yamlpos.Position { return o.Finder()(path...) }
 
-// Finder returns a function like Find that parses the text only once.
+// Finder returns a function like FieldPosition that parses the text only once.
 func (o Object) Finder() func(path ...string) yamlpos.Position {
 	if o.textRef == nil {
 		return func(...string) yamlpos.Position { return yamlpos.Position{Line: o.Line} }

@@ -9,7 +9,7 @@ import (
 // Scaler is a HorizontalPodAutoscaler or a KEDA ScaledObject.
 type Scaler struct {
 	Object
-	// Min and Max are the bounds of the replica count.
+	// Min and MaxReplicas are the bounds of the replica count.
 	Min, Max int
 	// MinField and MaxField are the paths of the fields that set the bounds.
 	MinField, MaxField string
@@ -70,7 +70,7 @@ func (f *Set) sameEnvironment(o, w Object) bool {
 }
 
 // Resolve returns the object of a kind and name that a Rollout refers to, or nil. Among several it
-// chooses as Scaler does.
+// chooses as AutoscalerFor does.
 func (f *Set) Resolve(ro Object, kind, name string) *Object {
 	of := f.byName[Reference{Kind: kind, Namespace: ro.GetNamespace(), Name: name}.String()]
 	if i := nearestObject(len(of), func(i int) Object { return of[i] }, ro); i >= 0 {

@@ -39,7 +39,8 @@ type Object struct {
 	duplicates *[]FieldWarning
 }
 
-// WithoutSource returns the object without its location and text, for a text that is in no file.
+// WithoutSource returns the object without its source location and text. Use it for an object that
+// does not come from a file.
 func (o Object) WithoutSource() Object {
 	return Object{Unstructured: o.Unstructured, duplicates: o.duplicates}
 }
@@ -191,7 +192,7 @@ func (f *Set) noRollout() error {
 		strings.Join(extensions, ", "), f.firstProblem())
 }
 
-// groupWithDigest is Group for callers that need at least one Rollout and the digest.
+// groupWithDigest is GroupIntoSet for callers that need at least one Rollout and the digest.
 func (found *Parsed) groupWithDigest(namespace string) (*Set, error) {
 	f, err := found.Group(namespace)
 	if err != nil {

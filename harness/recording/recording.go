@@ -79,7 +79,7 @@ type Cluster struct {
 
 // Names used by runs that execute inside a pod.
 const (
-	// RanInKey is the key in Cluster.Facts that names the pod and node of the run.
+	// RanInKey is the key in Cluster.Properties that names the pod and node of the run.
 	RanInKey = "ran in"
 	// PodSampler is the sampler whose late ticks show that the pod was starved of CPU.
 	PodSampler = "pod"
@@ -87,7 +87,7 @@ const (
 
 // Record is one observation. Exactly one of the pointers is set.
 type Record struct {
-	// T is the receipt time in nanoseconds since Header.Base, monotonic.
+	// T is the receipt time in nanoseconds since Header.StartTime, monotonic.
 	T      int64      `json:"t"`
 	Object *Object    `json:"object,omitempty"`
 	Step   *StepEvent `json:"step,omitempty"`
@@ -105,7 +105,7 @@ type Record struct {
 	Replica *Replica `json:"replica,omitempty"`
 }
 
-// At returns the receipt time as an offset from Header.Base.
+// At returns the receipt time as an offset from Header.StartTime.
 func (f *Record) At() time.Duration { return time.Duration(f.T) }
 
 // Change is the type of a watch event.
@@ -132,7 +132,7 @@ type Object struct {
 	Body json.RawMessage `json:"body"`
 }
 
-// StepEvent marks the start or end of a script step.
+// StepEvent marks the start or end of a step of the scenario.
 type StepEvent struct {
 	Name string `json:"name"`
 	// Phase is "begin" or "end".
@@ -145,19 +145,19 @@ type Sample struct {
 	Series string            `json:"series"`
 	Labels map[string]string `json:"labels,omitempty"`
 	Value  float64           `json:"value"`
-	// AtNS is the measurement time in nanoseconds since Header.Base. It is set only if it differs
-	// from the receipt time, as for a load client in a pod.
+	// AtNS is the measurement time in nanoseconds since Header.StartTime. It is set only if it
+	// differs from the receipt time, as for a load client in a pod.
 	AtNS int64 `json:"atNS,omitempty"`
 }
 
 // Traffic holds the results of the requests that a load client scheduled in one interval. Each
-// request is counted in Answers or Failures. A client's intervals are contiguous, so a missing
+// request is counted in Responses or Failures. A client's intervals are contiguous, so a missing
 // Seq means lost data. The record arrives after the interval's last request has finished.
 type Traffic struct {
 	// Client names the client: "grpc" or "http".
 	Client string `json:"client"`
 	Seq    int64  `json:"seq"`
-	// FromNS and ToNS bound the interval, in nanoseconds since the base.
+	// FromNS and ToNS bound the interval, in nanoseconds since the start of the recording.
 	FromNS int64 `json:"fromNS"`
 	ToNS   int64 `json:"toNS"`
 	// Due is the number of requests scheduled in the interval.
@@ -218,7 +218,7 @@ const (
 	// ClientLimit means that the client hit its circuit breaker or ran out of ports or file
 	// descriptors.
 	ClientLimit Cause = "client-limit"
-	// OtherCause covers all remaining failures. Failure.Text has the error.
+	// OtherCause covers all remaining failures. Failure.FirstError has the error.
 	OtherCause Cause = "other"
 )
 
@@ -236,7 +236,7 @@ type Connection struct {
 	Proxy string `json:"proxy"`
 	// Replica is the name that the istiod replica reported. It may be empty for a rejected attempt.
 	Replica string `json:"replica,omitempty"`
-	// AtNS is the event time in nanoseconds since Header.Base.
+	// AtNS is the event time in nanoseconds since Header.StartTime.
 	AtNS int64 `json:"atNS"`
 	// AgeNS is the time since the first response on the connection's stream.
 	AgeNS int64 `json:"ageNS,omitempty"`
@@ -283,7 +283,7 @@ type Replica struct {
 	// Name is the replica's POD_NAME, which it reports in xDS responses.
 	Name  string       `json:"name"`
 	Event ReplicaEvent `json:"event"`
-	// AtNS is the event time in nanoseconds since Header.Base.
+	// AtNS is the event time in nanoseconds since Header.StartTime.
 	AtNS int64 `json:"atNS"`
 	// How is the method used to remove the replica, such as "SIGKILL" or "eviction".
 	How string `json:"how,omitempty"`
@@ -344,15 +344,15 @@ const (
 )
 
 // HeartbeatSeries is the metric that counts responses which prove that a component is working.
-// PartLabel names the component. Older recordings have no heartbeats and so do not show when a
-// component was working.
+// HeartbeatComponentLabel names the component. Older recordings have no heartbeats and so do not
+// show when a component was working.
 const (
 	HeartbeatSeries = "signs_of_life_total"
 	PartLabel       = "part"
 )
 
 // APICall is a write request that Reckon sent to the API server, with its response and duration.
-// Record.T is the time of the response.
+// Record.ReceivedNS is the time of the response.
 type APICall struct {
 	Verb     string          `json:"verb"`
 	Resource string          `json:"resource"`
@@ -380,7 +380,7 @@ type Log struct {
 // Gap marks an interval in which the watch of a resource was interrupted.
 type Gap struct {
 	Resource string `json:"resource"`
-	// FromNS and ToNS bound the interval, in nanoseconds since the base.
+	// FromNS and ToNS bound the interval, in nanoseconds since the start of the recording.
 	FromNS int64 `json:"fromNS"`
 	ToNS   int64 `json:"toNS"`
 	// Lossless is true if the watch resumed from its last resourceVersion, so only the receipt
@@ -394,12 +394,12 @@ type Gap struct {
 type LateTick struct {
 	Sampler string `json:"sampler"`
 	ByNS    int64  `json:"byNS"`
-	// AtNS is when the tick finally ran, in nanoseconds since Header.Base. It is set only if it
-	// differs from the receipt time.
+	// AtNS is when the tick finally ran, in nanoseconds since Header.StartTime. It is set only if
+	// it differs from the receipt time.
 	AtNS int64 `json:"atNS,omitempty"`
 }
 
-// FaultStop is the What of a Fault that records a deliberate stop instead of a failure.
+// FaultStop marks a Fault that records a deliberate stop of the run instead of a failure.
 const FaultStop = "stop"
 
 // Fault records a failure of the environment or the recorder, which invalidates the run.
@@ -415,7 +415,7 @@ type Trailer struct {
 	Facts int64 `json:"facts"`
 	// Bytes counts the uncompressed bytes before the trailer.
 	Bytes int64 `json:"bytes"`
-	// EndNS is when the recorder stopped, in nanoseconds since Header.Base.
+	// EndNS is when the recorder stopped, in nanoseconds since Header.StartTime.
 	EndNS int64 `json:"endNS"`
 	// Digest is "sha256:" over all lines before the trailer, newlines included,
 	// and then "<facts> facts, <bytes> bytes, end <endNS>".

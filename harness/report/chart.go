@@ -40,7 +40,8 @@ type event struct {
 	Text    string
 }
 
-// hover is the data for the hover script. The page also works without the script.
+// hover is the data for the JavaScript that shows values under the mouse pointer. The page also
+// works without JavaScript.
 type hover struct {
 	Seconds float64      `json:"seconds"`
 	Lines   []hoverTrack `json:"lines"`
@@ -57,7 +58,7 @@ type chartBuilder struct {
 	set *series.Set
 	x   timeScale
 	out *chart
-	// reached reports whether the script ran to the end of the chart's window.
+	// reached reports whether the scenario ran to the end of the chart's time window.
 	reached bool
 	color   map[string]int
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // RunData holds everything that a report shows about one run. Text and Markdown need only Verdict
-// and Changed. If Set is nil, the HTML page has no timeline.
+// and Changed. If SeriesSet is nil, the HTML page has no timeline.
 type RunData struct {
 	Header  recording.Header
 	Verdict judge.Verdict
@@ -23,7 +23,7 @@ type RunData struct {
 	Changed    []string
 	Prediction judge.Prediction
 	Set        *series.Set
-	// Course caches the result of Sparkline, so that the caller can release Set.
+	// Course caches the result of Sparkline, so that the caller can release SeriesSet.
 	Course string
 	// DecisiveParams optionally queries the model for the parameters that flip a guard's result.
 	DecisiveParams func() []judge.DecisiveParam

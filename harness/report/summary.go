@@ -22,7 +22,7 @@ const (
 	unsafe      = "unsafe"
 )
 
-// predictionLabels returns the values of Summary.Predicted, worst first.
+// predictionLabels returns the values of Summary.PredictionLabel, worst first.
 func predictionLabels() []string {
 	return []string{unpredicted, string(judge.Invalid), stopped, string(judge.Undecided), predicted}
 }

@@ -15,7 +15,7 @@ type RequestParams struct {
 }
 
 // RequestTimeout is how long a request may take before it counts as failed. It is much longer than
-// Work and much shorter than any phase of a scenario.
+// WorkPerRequest and much shorter than any phase of a scenario.
 const RequestTimeout = time.Second
 
 // SendsRequests reports whether requests are sent on a cluster with these capabilities.
@@ -23,7 +23,7 @@ func (r RequestParams) SendsRequests(on cluster.Capabilities) bool {
 	return r.Rate > 0 && on.Has(cluster.Traffic)
 }
 
-// Check rejects a Work duration so long that most requests would time out.
+// Check rejects a WorkPerRequest duration so long that most requests would time out.
 func (r RequestParams) Check() error {
 	if r.Work.Std() > RequestTimeout/2 {
 		return NewFieldError("work", "expected at most %s, as a request that takes longer than %s counts as failed, got %s",

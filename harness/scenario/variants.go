@@ -11,10 +11,9 @@ import (
 	"reckon.dev/reckon/harness/judge"
 )
 
-// FindDecisiveParams returns the parameter changes that flip a guard between safe and unsafe,
-// compared with the current prediction now. It changes one parameter at a time. It skips invalid
-// values, and values that turn more of the script's moves into no-ops, because skipping a move does
-// not make it safe.
+// FindDecisiveParams returns the single-parameter changes that flip a guard between safe and
+// unsafe. now is the prediction for the unchanged parameters. It skips invalid values. It also
+// skips values that turn more moves into no-ops, because skipping a move does not make it safe.
 func FindDecisiveParams(s Scenario, params any, in Input, now judge.Prediction) []judge.DecisiveParam {
 	tried := Variants(s.Defaults(), params)
 	found := make([][]judge.DecisiveParam, len(tried))
@@ -69,7 +68,8 @@ func (v Variant) flippedGuards(now, then []judge.Guard) []judge.DecisiveParam {
 }
 
 // Variants returns copies of params that each differ in one parameter. It does not vary derived
-// fields, or fields tagged "asked", such as a script, which define what is being tested.
+// fields. It also keeps fields tagged "asked", such as the list of moves, because they define what
+// is being tested.
 func Variants(defaults, params any) []Variant {
 	value, defaultValue := reflect.Indirect(reflect.ValueOf(params)), reflect.Indirect(reflect.ValueOf(defaults))
 	var out []Variant

@@ -107,9 +107,10 @@ func (f *GaugeData) simulatedBounds(*series.Set) ([]covBound, error) {
 // eventTimeEstimate estimates the time of an event that first shows in the given sample.
 type eventTimeEstimate func(reading int) time.Duration
 
-// eventTimeEstimates returns the candidate times for the replica changes selected by did. They
-// extend one scrape interval either way: a pod's sample can be that old, a pod is scraped before it
-// is Ready, and proxies can take that long to notice that it is gone.
+// eventTimeEstimates returns the candidate times for the replica changes that the function did
+// selects. They extend one scrape interval in both directions, for three reasons: a pod's sample
+// can be that old, a pod is scraped before it is Ready, and proxies can take that long to notice
+// that it is gone.
 func (f *GaugeData) eventTimeEstimates(did func(ReplicaSpan) bool) []eventTimeEstimate {
 	if !slices.ContainsFunc(f.Replicas, did) {
 		return []eventTimeEstimate{nil}

@@ -19,20 +19,22 @@ type GaugeData struct {
 	// ConnectionAge and RequestLimit are istiod's settings, or 0 if the user did not specify them.
 	ConnectionAge scenario.Duration `json:"connectionAge"`
 	RequestLimit  float64           `json:"requestLimit"`
-	// SampleTimes are the times at which all replicas were sampled. Step is their usual spacing.
+	// SampleTimes are the times at which all replicas were sampled. SampleInterval is their usual
+	// spacing.
 	SampleTimes []time.Duration `json:"readings" derived:"yes"`
 	Step        time.Duration   `json:"step" derived:"yes"`
 	// Replicas lists the replicas in order of appearance.
 	Replicas []ReplicaSpan `json:"replicas" derived:"yes"`
-	// First, Peak and Last are the total connections at the first, highest and last sample.
+	// First, PeakConnectionTotal and LastConnectionTotal count the connections of all replicas at
+	// the first, highest and last sample.
 	First int `json:"first" derived:"yes"`
 	Peak  int `json:"most" derived:"yes"`
 	Last  int `json:"last" derived:"yes"`
-	// FirstCoV is the CoV of the first sample, as a ratio. MaxOverMean is the peak of
-	// series.MaxOverMeanName.
+	// FirstCoV is the coefficient of variation of connections per replica in the first sample.
+	// MaxOverMean is the highest ratio of the busiest replica's connections to the mean.
 	FirstCoV    float64 `json:"firstCoV" derived:"yes"`
 	MaxOverMean float64 `json:"hottest" derived:"yes"`
-	// Notes report series in the files that were left out or may not be pods.
+	// Notes describes the imported series that were ignored or may not belong to istiod pods.
 	Notes []string `json:"notes,omitempty" derived:"yes"`
 }
 

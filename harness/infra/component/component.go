@@ -15,7 +15,7 @@ const (
 )
 
 // ErrNotReached is recorded when an awaited state does not occur in time. It is an observation
-// about the components, not a failure of the script.
+// about the components under test, not a failure of the scenario.
 var ErrNotReached = errors.New("not reached")
 
 // IstiodSpec specifies how to run istiod.
@@ -29,7 +29,7 @@ type IstiodSpec struct {
 	// means istiod's default, 15 + 5 * GOMAXPROCS.
 	RequestLimit float64
 	// CPUs sets GOMAXPROCS. 0 means 1, which charts up to Istio 1.31 set for limits up to one core.
-	// Pods also get a limit of that many cores; processes do not. CPULimit overrides it.
+	// Pods also get a limit of that many cores; processes do not. CPULimitMillicores overrides it.
 	CPUs int
 	// CPULimit is limits.cpu in millicores, enforced by the kernel. Rounded up to cores, it also
 	// sets GOMAXPROCS. 0 means that CPUs applies.

@@ -21,8 +21,8 @@ const (
 	tailBytes = 64 << 10
 )
 
-// logSink receives a child's output. It goes directly to the file, or through a pipe if Spec.OnLine
-// is set.
+// logSink receives a child's output. It goes directly to the file, or through a pipe if
+// Spec.OnLogLine is set.
 type logSink struct {
 	writer *os.File // the child's standard output
 	offset int64    // where this child's part of the file begins

@@ -41,7 +41,7 @@ type Builder struct {
 	hasIPv6Loopback func() bool // replaces the probe in tests
 }
 
-// DefaultCache returns the cache directory used when Builder.Cache is empty.
+// DefaultCache returns the cache directory used when Builder.CacheDir is empty.
 func DefaultCache() (string, error) {
 	dir, err := os.UserCacheDir()
 	if err != nil {
@@ -54,12 +54,11 @@ func DefaultCache() (string, error) {
 const keyFormat = 2
 
 // Build returns a component from the cache, or from the first source that can provide it.
-// Concurrent builds of the same version wait for the first and share its result.
-//
-// An error comes from the last source and mentions the earlier failures. It is a *CompileError, a
-// *VersionError (ErrVersionUnavailable or ErrGoTooOld), or matches ErrUnknownComponent,
-// ErrNoNetwork, ErrChecksum, ErrNoSpace, ErrNoGo or ErrDirectory. If ctx is canceled, Build kills
-// the compilers and returns the cause.
+// Concurrent builds of the same version wait for the first and share its result. An error comes
+// from the last source and mentions the earlier failures. It is a *CompileError, a *VersionError
+// (ErrVersionUnavailable or ErrGoTooOld), or matches ErrUnknownComponent, ErrNoNetwork,
+// ErrChecksumMismatch, ErrNoSpace, ErrNoGo or ErrUnbuildableDirectory. If ctx is canceled, Build
+// kills the compilers and returns the cause.
 func (b *Builder) Build(ctx context.Context, req Request) (Artifact, error) {
 	s, err := b.newSession()
 	if err != nil {

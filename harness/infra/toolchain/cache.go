@@ -38,16 +38,16 @@ type Artifact struct {
 	Assets    string    `json:"assets,omitempty"` // directory of the component's manifests, or empty
 	Go        string    `json:"go"`               // e.g. go1.26.8; empty if not compiled locally
 	Platform  string    `json:"platform"`         // e.g. linux/amd64
-	Built     time.Time `json:"built"`            // UTC
-	Took      float64   `json:"tookSeconds"`      // wall time of the build, s
-	Size      int64     `json:"size"`             // of all files, bytes
-	Dir       string    `json:"-"`                // the entry's directory
+	Built     time.Time `json:"built"`            // when the artifact was built, in UTC
+	Took      float64   `json:"tookSeconds"`      // wall time of the build, in seconds
+	Size      int64     `json:"size"`             // total size of the artifact's files, in bytes
+	Dir       string    `json:"-"`                // the artifact's directory in the cache
 }
 
 // Binary is one executable of an artifact.
 type Binary struct {
 	Name   string `json:"name"`
-	Path   string `json:"path"` // absolute; relative to the entry in the manifest
+	Path   string `json:"path"` // absolute path; the cache's metadata file stores it relative to the artifact's directory
 	SHA256 string `json:"sha256"`
 	Size   int64  `json:"size"` // bytes
 }
@@ -55,10 +55,10 @@ type Binary struct {
 // Image is one container image of an artifact, as an archive for docker load.
 type Image struct {
 	Ref    string `json:"ref"`    // name and tag; the tag includes a content hash
-	Path   string `json:"path"`   // absolute; relative to the entry in the manifest
+	Path   string `json:"path"`   // absolute path; the cache's metadata file stores it relative to the artifact's directory
 	Digest string `json:"digest"` // digest of the image manifest
-	ID     string `json:"id"`     // digest of the image configuration, known as the image ID
-	Size   int64  `json:"size"`   // of the archive, bytes
+	ID     string `json:"id"`     // ID is the digest of the image configuration, known as the image ID.
+	Size   int64  `json:"size"`   // size of the image archive, in bytes
 }
 
 // Path returns the path of the named binary, or an error that lists the available ones.
@@ -73,7 +73,7 @@ func (a Artifact) Path(program string) (string, error) {
 	return "", fmt.Errorf("%s %s has no program %q (it has %s)", a.Component, a.Version, program, strings.Join(names, ", "))
 }
 
-// Verify checks the SHA-256 of every binary and returns ErrDamaged on a mismatch.
+// Verify checks the SHA-256 of every binary and returns ErrCachedBinaryDamaged on a mismatch.
 func (a Artifact) Verify(ctx context.Context) error {
 	for _, b := range a.Binaries {
 		if err := ctx.Err(); err != nil {
@@ -189,8 +189,8 @@ func parseManifest(raw []byte) (Artifact, error) {
 }
 
 // load reads a cache entry. It checks file sizes but not digests, because hashing takes as long as
-// starting the binaries. It returns ErrDamaged for an invalid entry and fs.ErrNotExist for a
-// missing one.
+// starting the binaries. It returns ErrCachedBinaryDamaged for an invalid entry and fs.ErrNotExist
+// for a missing one.
 func load(dir string) (Artifact, error) {
 	raw, err := os.ReadFile(filepath.Join(dir, manifest))
 	if err != nil {

@@ -15,7 +15,8 @@ type Request struct {
 	Component string // name in the catalogue
 
 	// Version is a module version, such as v1.8.2 or a pseudo-version. Empty means the component's
-	// default. With Dir, it is the base release that the binary reports, and empty means v0.0.0.
+	// default. With SourceDir, it is the base release that the binary reports, and empty means
+	// v0.0.0.
 	Version string
 
 	// Dir, if set, is a directory with the component's own sources and

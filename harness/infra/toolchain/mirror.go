@@ -10,7 +10,7 @@ import (
 
 // Mirror redirects downloads from Host to a Location with the same layout.
 type Mirror struct {
-	Host     string // dl.k8s.io
+	Host     string // the original host, such as dl.k8s.io
 	Location string // https://mirror.example/k8s, or for images registry.example/quay
 }
 

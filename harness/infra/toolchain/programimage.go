@@ -161,7 +161,7 @@ func describeImage(ref, rel, dir string, img v1.Image) (Image, error) {
 	return Image{Ref: ref, Path: rel, Digest: digest.String(), ID: id.String(), Size: info.Size()}, nil
 }
 
-// loadImage reads a cached image. It returns ErrDamaged if the image is incomplete.
+// loadImage reads a cached image. It returns ErrCachedBinaryDamaged if the image is incomplete.
 func loadImage(dir string) (Image, error) {
 	raw, err := os.ReadFile(filepath.Join(dir, imageInfoFile))
 	if err != nil {

@@ -25,7 +25,7 @@ type BuildEvent struct {
 	Component string
 	Version   string
 	Phase     BuildPhase
-	Done      int    // never above Total, unless Total is 0
+	Done      int    // items completed in this phase; never above the total, unless the total is unknown
 	Total     int    // 0 means unknown
 	Item      string // the package, module or URL just started, if any
 }

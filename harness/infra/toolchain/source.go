@@ -33,7 +33,7 @@ type SourceIdentity struct {
 
 // Origin records where a binary came from.
 type Origin struct {
-	Kind   string   `json:"kind"`              // one of the kinds below
+	Kind   string   `json:"kind"`              // the kind of source, such as FromRelease or FromModule
 	Module string   `json:"module,omitempty"`  // module path
 	Sum    string   `json:"sum,omitempty"`     // go.sum's checksum of the module
 	Files  []string `json:"files,omitempty"`   // downloaded URLs or packages, each with its digest
@@ -75,8 +75,8 @@ func ParseSources(s string) ([]string, error) {
 	return out, nil
 }
 
-// sources returns the sources to try for a request, in order. Builder.From filters and orders them,
-// unless the component has only one source.
+// sources returns the sources to try for a request, in order. Builder.AllowedSources filters and
+// orders them, unless the component has only one source.
 func (s *session) sources(c Component, req Request, m *progressReporter) ([]Source, error) {
 	job := compilation{component: c, version: req.Version, session: s, meter: m}
 	if req.Dir != "" && c.Recipe != "" {

@@ -22,7 +22,8 @@ type FleetSettings struct {
 	// Synchronized is true if proxies never close a connection themselves. Otherwise each closes
 	// its first one after a random remaining lifetime, which staggers connection ages.
 	Synchronized bool `json:"together,omitempty"`
-	// AgeNS and GraceNS determine the range of those lifetimes.
+	// AgeNS and GraceNS are istiod's maximum connection age and grace period, in nanoseconds. They
+	// determine the range of the random lifetimes of the proxies' first connections.
 	AgeNS   int64 `json:"ageNS,omitempty"`
 	GraceNS int64 `json:"graceNS,omitempty"`
 	// CloseOnGoAway is true if proxies disconnect as soon as they receive GOAWAY.
@@ -38,11 +39,12 @@ type ConnectionBatch struct {
 	ToNS   int64 `json:"toNS"`
 	// Events have timestamps in nanoseconds since the Unix epoch.
 	Events []recording.Connection `json:"events,omitempty"`
-	// LateNS is how late the interval ended. Its events may have been noticed that late too.
+	// LateNS is how long after its scheduled end the batch's interval ended, in nanoseconds. Its
+	// events may have been noticed that late too.
 	LateNS int64 `json:"lateNS,omitempty"`
 }
 
-// FleetTotals counts all connection events of a fleet.
+// FleetTotals counts the connection events of all simulated proxies.
 type FleetTotals struct {
 	Intervals int64 `json:"intervals"`
 	// Proxies is the number of proxies ever started.
@@ -94,7 +96,8 @@ type proxy struct {
 
 func newProxyTracker() *proxyTracker { return &proxyTracker{proxies: map[string]*proxy{}} }
 
-// FleetTotals returns the fleet's event counts so far. It is safe to call concurrently with Read.
+// FleetTotals returns the simulated proxies' event counts so far. It is safe to call concurrently
+// with Read.
 func (t *OutputReader) FleetTotals() FleetTotals {
 	select {
 	case <-t.started: // t.fleet is set before started is closed
@@ -240,7 +243,8 @@ func (b *proxyTracker) checkAllStopped() error {
 	return nil
 }
 
-// emitFleetGap emits a gap from the last batch until now, for a fleet whose output ended early.
+// emitFleetGap records a gap from the last batch of connection events until now. It is used when
+// the simulated proxies' output ends early.
 func (t *OutputReader) emitFleetGap() {
 	if t.fleet == nil {
 		return

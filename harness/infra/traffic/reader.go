@@ -42,11 +42,13 @@ type OutputReaderConfig struct {
 	// Client is the name that the client must report. Lines that are not JSON are recorded as log
 	// lines of the component "traffic-<client>".
 	Client string
-	// Base is t = 0 of the recording.
+	// Base is the time at which the recording started.
 	Base time.Time
-	// Now is the recording's clock; like Base it should have a monotonic reading.
+	// Now returns the current time on the recording's clock. Like the recording's start time, the
+	// result should have a monotonic reading.
 	Now func() time.Time
-	// MaxClockSkew is how long before its end a bin may arrive. 0 means 20 ms.
+	// MaxClockSkew is how long before the end of its interval a bin of request results may arrive.
+	// 0 means 20 ms.
 	MaxClockSkew time.Duration
 	// MaxDelay is how long after its last request's timeout a bin may arrive. 0 means 5 s. It is
 	// not enforced for the first MaxDelay of a Read, while the log's backlog is read.

@@ -24,7 +24,7 @@ type Line struct {
 	Bin     *Bin         `json:"bin,omitempty"`
 	Weights *Weights     `json:"weights,omitempty"`
 	Stream  *StreamEvent `json:"stream,omitempty"`
-	// Connections is written by proxy fleets, as Bin is by load clients.
+	// Connections holds a batch of connection events. Only simulated proxies write it.
 	Connections *ConnectionBatch `json:"connections,omitempty"`
 	End         *Summary         `json:"end,omitempty"`
 }
@@ -53,7 +53,7 @@ type LoadSettings struct {
 	Rate float64 `json:"rate"`
 	// TimeoutNS is the time limit for a response, measured from sending.
 	TimeoutNS int64 `json:"timeoutNS"`
-	// BinNS is the width of a bin.
+	// BinNS is the length of each interval for which request results are reported, in nanoseconds.
 	BinNS int64 `json:"binNS"`
 	// MaxInFlight is the maximum number of concurrent requests.
 	MaxInFlight int `json:"maxInFlight"`

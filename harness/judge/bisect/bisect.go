@@ -14,10 +14,11 @@ const (
 	Skip Outcome = "not told"
 )
 
-// Result holds the version indexes that a search ended with. LastSame is the last version known to
-// behave like the oldest, and FirstDifferent is the first known to differ. Skipped lists the
-// inconclusive versions between them, any of which may be the real first. Untried lists the
-// versions before LastSame that were not tried; an intermittent difference may start there.
+// Result holds the version indexes that a search ended with. LastSameIndex is the last version
+// known to behave like the oldest, and FirstDifferentIndex is the first known to differ. Skipped
+// lists the inconclusive versions between them, any of which may be the real first. Untried lists
+// the versions before LastSameIndex that were not tried; an intermittent difference may start
+// there.
 type Result struct {
 	LastSame, FirstDifferent int
 	Skipped                  []int

@@ -39,7 +39,7 @@ type JudgedRun struct {
 // Options configures a comparison.
 type Options struct {
 	// Alpha is the significance level over all cells: the probability of reporting a difference
-	// where there is none. It defaults to stats.Alpha.
+	// where there is none. It defaults to stats.DefaultSignificanceLevel.
 	Alpha float64
 }
 
@@ -50,13 +50,14 @@ type Comparison struct {
 	B      string     `json:"b"`
 	Alpha  float64    `json:"alpha"`
 	Cells  []CellPair `json:"cells"`
-	// OnlyA and OnlyB list the cells that exist on one side only.
+	// OnlyA and OnlyInCandidate list the cells that exist only in the baseline runs or only in the
+	// candidate runs.
 	OnlyA []CellID `json:"onlyA"`
 	OnlyB []CellID `json:"onlyB"`
 	// Tests is the number of statistical tests performed.
 	Tests int `json:"tests"`
-	// RunsNeeded is how many runs each side needs to confirm the unsettled differences, or 0 if
-	// there are none.
+	// RunsNeeded is the number of runs of each compared version needed to confirm the unconfirmed
+	// differences, or 0 if there are none.
 	RunsNeeded int `json:"enough,omitempty"`
 }
 
@@ -76,7 +77,8 @@ type CellPair struct {
 	CellID
 	A Side `json:"a"`
 	B Side `json:"b"`
-	// Differences are confirmed. Unsettled differences need more runs.
+	// Differences lists the confirmed differences. Unconfirmed ones, which need more runs, are
+	// listed separately.
 	Differences []Difference `json:"differences"`
 	Unsettled   []Difference `json:"unsettled"`
 	// Varies lists what differs between the repetitions of one side.
@@ -123,10 +125,12 @@ const (
 	BasisTooFewRuns Basis = "too few runs"
 )
 
-// Difference describes one way in which side B differs from side A.
+// Difference describes one way in which the candidate runs (side B) differ from the baseline runs
+// (side A).
 type Difference struct {
 	Kind Kind `json:"kind"`
-	// Of is the id of a claim or guard, the name of a series or step.
+	// Of identifies what differs: the ID of a claim or guard, or the name of a series or scenario
+	// step.
 	Of       string     `json:"of"`
 	Sentence string     `json:"sentence,omitempty"`
 	A        SideResult `json:"a"`
@@ -134,10 +138,11 @@ type Difference struct {
 	Basis    Basis      `json:"basis"`
 	// Known reports that the models predict this difference and each side met its prediction.
 	Known bool `json:"known"`
-	// Worse and Better report how a guard's worst value on side B compares with side A.
+	// Worse and Better report how a guard's worst value in the candidate runs compares with that in
+	// the baseline runs.
 	Worse  bool `json:"worse,omitempty"`
 	Better bool `json:"better,omitempty"`
-	// Shift estimates B minus A, in Unit.
+	// Shift estimates the candidate's value minus the baseline's value, in Unit.
 	Shift *stats.Shift `json:"shift,omitempty"`
 	Unit  string       `json:"unit,omitempty"`
 
@@ -168,11 +173,12 @@ type Variation struct {
 	What string `json:"what"`
 	// Unreliable reports that a status or outcome varies, so the cell's result cannot be trusted.
 	Unreliable bool `json:"unsure,omitempty"`
-	// Held is the fraction of runs of A and of B in which a varying claim or guard held.
+	// Held is the fraction of baseline runs and of candidate runs in which the varying claim or
+	// guard held.
 	Held *[2]Fraction `json:"held,omitempty"`
 }
 
-// Fraction is K runs out of N.
+// Fraction is a number of runs out of a total.
 type Fraction struct {
 	K int `json:"k"`
 	N int `json:"n"`

@@ -38,8 +38,9 @@ func trajectories(runs []JudgedRun) []trajectory {
 
 func (h *trajectoryComparer) both() []trajectory { return slices.Concat(h.a, h.b) }
 
-// names returns the series that every run has. A series with a lossy gap is reported as a variation
-// and skipped, because the lost changes may have been identical.
+// names returns the series that every run has. A series that may have lost changes during a watch
+// interruption is reported as a variation and skipped, because the lost changes may have been
+// identical.
 func (h *trajectoryComparer) names() []string {
 	var out []string
 	for _, name := range h.a[0].names {

@@ -8,7 +8,8 @@ import (
 // Cause groups the findings that are fixed by editing the same field with the same value. Findings
 // without a known fix are grouped by rule.
 type Cause struct {
-	// Field and Current are the field to edit and its value. They are empty if no fix is known.
+	// Field and CurrentValue are the field to edit and its value. They are empty if no fix is
+	// known.
 	Field, Current string
 	// Precondition is the Precondition that the findings share.
 	Precondition string

@@ -62,7 +62,8 @@ func (f Finding) key() key {
 	return k
 }
 
-// NewOrWorse returns the findings that are absent from others or less severe there.
+// NewOrWorse returns the findings of the first list that are absent from the second list or less
+// severe there.
 func NewOrWorse(findings, others []Finding) []Finding {
 	worst := map[key]float64{}
 	for _, f := range others {
@@ -74,7 +75,8 @@ func NewOrWorse(findings, others []Finding) []Finding {
 	})
 }
 
-// Compare sets r.Change to the difference between the older report was and r.
+// Compare computes the difference between an older report and this one, and stores it in this
+// report.
 func (r *Report) Compare(was *Report, from, to string) {
 	now, then := slices.Concat(r.Findings, r.Accepted), slices.Concat(was.Findings, was.Accepted)
 	r.Change = &ReportDiff{From: from, To: to, Added: NewOrWorse(r.Findings, then), Resolved: NewOrWorse(then, now)}
@@ -83,7 +85,8 @@ func (r *Report) Compare(was *Report, from, to string) {
 	})
 }
 
-// AcceptKnown accepts the findings that others contains with at least the same severity.
+// AcceptKnown marks a finding as accepted if the given list already contains it with at least the
+// same severity.
 func (r *Report) AcceptKnown(others []Finding, reason string) {
 	fresh := map[key]bool{}
 	for _, f := range NewOrWorse(r.Findings, others) {

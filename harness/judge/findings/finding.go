@@ -18,7 +18,7 @@ func (p Location) String() string { return fmt.Sprintf("%s:%d", p.File, p.Line) 
 
 // Finding reports that one workload violates one rule.
 type Finding struct {
-	// Rule is the rule's ID, and When describes the event that the rule simulates.
+	// Rule is the rule's ID, and TriggerEvent describes the event that the rule simulates.
 	Rule string `json:"situation"`
 	When string `json:"when"`
 	// Kind is the workload's kind. It is empty for a Rollout.
@@ -33,8 +33,8 @@ type Finding struct {
 	MaxSafeReplicas int `json:"safeUpToReplicas"`
 	// Edit is the smallest fix, or nil if none is known.
 	Edit *Edit `json:"edit,omitempty"`
-	// FixLocation is the line to edit, or the start of the manifest if no fix is known. Shared
-	// reports that other releases inherit the same line.
+	// FixLocation is the line to edit, or the start of the manifest if no fix is known.
+	// FixLineIsShared reports that other releases inherit the same line.
 	FixLocation Location `json:"decided"`
 	Shared      bool     `json:"shared,omitempty"`
 	// Run holds the reckon arguments that reproduce the finding on the real controller.
@@ -111,7 +111,7 @@ func (h Violation) String() string {
 
 // Edit is a suggested change to one field of a manifest.
 type Edit struct {
-	// Field is a path such as "spec.strategy.canary.steps", and Current is its value.
+	// Field is a path such as "spec.strategy.canary.steps", and CurrentValue is its value.
 	Field   string `json:"field"`
 	Current string `json:"now"`
 	// At is the offending element of Field: "spec.strategy.canary.steps[2]".

@@ -17,7 +17,7 @@ import (
 // Snapshot is a temporary copy of a commit's files. Creating it changes neither the repository nor
 // the working tree.
 type Snapshot struct {
-	// Dir corresponds to the directory that was passed to Checkout. Use it as Options.Dir.
+	// Dir corresponds to the directory that was passed to Checkout. Use it as Options.BaseDir.
 	Dir string
 	top string
 }

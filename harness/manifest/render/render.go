@@ -24,8 +24,8 @@ import (
 	"reckon.dev/reckon/harness/util/sandbox"
 )
 
-// Options configures reading. Values, Release and Namespace apply to charts that no Application
-// names.
+// Options configures reading. ValuesFiles, ReleaseName and Namespace apply to charts that no
+// Application names.
 type Options struct {
 	// Dir is the base of relative paths and of reported locations. Empty means the working
 	// directory.

@@ -12,13 +12,14 @@ import (
 
 // repository is the Git repository that contains a file.
 type repository struct {
-	// root is its top directory, relative to Options.Dir.
+	// root is its top directory, relative to Options.BaseDir.
 	root string
 	// names are the last path elements of its remotes' URLs. It is empty if they are unknown.
 	names []string
 }
 
-// repositoryOf returns the repository that contains a file. Without Git, Options.Dir is its root.
+// repositoryOf returns the repository that contains a file. Without Git, Options.BaseDir is its
+// root.
 func (c *chartCache) repositoryOf(file string) repository {
 	top, ok := c.repo.GitTop(path.Dir(file))
 	if !ok {
@@ -63,7 +64,7 @@ func (r repository) matchesURL(address string) bool {
 	return len(r.names) == 0 || slices.Contains(r.names, repoName(address))
 }
 
-// contains reports whether a path relative to Options.Dir is inside the repository.
+// contains reports whether a path relative to Options.BaseDir is inside the repository.
 func (r repository) contains(name string) bool {
 	below, within := strings.CutPrefix(name, r.root+"/")
 	return (within || name == r.root || r.root == ".") && below != ".." && !strings.HasPrefix(below, "../")

@@ -35,7 +35,7 @@ type FS struct {
 	named map[string]bool // the absolute paths of single files that the user named
 }
 
-// New returns an FS that can read the allowed directories and those in AllowVariable. Relative
+// New returns an FS that can read the allowed directories and those in AllowedDirsEnvVar. Relative
 // names start at base; an empty base is the working directory. The caller must close the FS.
 func New(base string, allowed ...string) (*FS, error) {
 	abs, err := absolute(base)
@@ -68,8 +68,8 @@ func (f *FS) Close() {
 	}
 }
 
-// Trust makes a file or directory readable that the user named. If the path does not exist,
-// reading it reports that.
+// Trust allows reading a file or directory that the user named. If the path does not exist, the
+// error is reported when it is read.
 func (f *FS) Trust(name string) {
 	if f.addRoot(f.RealPath(name)) != nil {
 		f.named[f.Path(name)] = true
@@ -98,7 +98,8 @@ func (f *FS) TrustRepository(name string) {
 	}
 }
 
-// Contains reports whether name itself lies in a readable directory, wherever it may lead.
+// Contains reports whether name itself lies in a readable directory, without regard to where a
+// symbolic link points.
 func (f *FS) Contains(name string) bool {
 	return slices.ContainsFunc(f.roots, func(root *os.Root) bool {
 		_, inside := below(root.Name(), f.Path(name))
@@ -175,13 +176,14 @@ func (e *OutsideError) Error() string {
 	return "leads out of the repository; if you trust the target, allow its directory with check --allow-dir or " + AllowVariable
 }
 
-// IsOutside reports whether err is an OutsideError.
+// IsOutside reports whether err is an OutsideAllowedDirsError.
 func IsOutside(err error) bool {
 	_, ok := errors.AsType[*OutsideError](err)
 	return ok
 }
 
-// Stat describes what name leads to. Like all errors of an FS, its error does not repeat the name.
+// Stat describes the file that name refers to, following symbolic links. Like all errors of an FS,
+// its error does not repeat the name.
 func (f *FS) Stat(name string) (fs.FileInfo, error) {
 	if path := f.Path(name); f.named[path] {
 		info, err := os.Stat(path)

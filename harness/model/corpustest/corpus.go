@@ -16,7 +16,8 @@ import (
 	"testing"
 )
 
-// Block is one "at" line with its indented lines, which run against a state of type S.
+// Block is one test case in a corpus file: a line that starts with "at", and the indented lines
+// below it. Those lines run against a state of type S.
 type Block[S any] struct {
 	File string
 	Line int
@@ -48,15 +49,16 @@ func (b *Block[S]) Run(state S, prefix string) []error {
 	return errs
 }
 
-// Grammar defines one model's vocabulary. C is the model's type for a case, and S the state that
-// a case runs against.
+// Grammar holds the functions that parse one model's corpus files. C is the model's type for a test
+// case, and S is the state that a case runs against.
 type Grammar[C, S any] struct {
 	// Declare parses an unindented line that does not start with "at".
 	Declare func(words []string) error
-	// Begin builds the case for an "at" line from the words after "at". The block receives its
-	// indented lines afterwards.
+	// Begin builds a test case from the words that follow "at" on its first line. The parser adds
+	// the indented lines to block afterwards.
 	Begin func(block *Block[S], words []string) (C, error)
-	// Compile turns an indented line into a move or a check.
+	// Compile turns an indented line of a test case into a function that applies a move or checks a
+	// result.
 	Compile func(kind string, words []string) (func(S) error, error)
 }
 

@@ -12,7 +12,8 @@ type Basis = sourceref.Basis
 // Rule identifies one piece of controller logic, independent of its line number in a release.
 type Rule string
 
-// The modelled rules. The first ones also serve as values of Scale.Why.
+// The Deployment controller rules that the model implements. The first ones also serve as values of
+// ScaleWrite.DecidingRule.
 const (
 	RuleCreate         Rule = "create"
 	RuleNew            Rule = "scaleNew"

@@ -23,10 +23,10 @@ import "slices"
 // "already exists" may use a ReplicaSet newer than its prefix (sync.go:234, v1.37.2). While the
 // controller relists after a broken watch, its cached ReplicaSets may have different ages.
 type Checker struct {
-	base    []ReplicaSet // before log[0], oldest first
-	now     []ReplicaSet // after all of log
+	base    []ReplicaSet // ReplicaSets before the first logged event, oldest first
+	now     []ReplicaSet // ReplicaSets after the last logged event
 	log     []Event
-	low     int  // shortest prefix that the next reconcile can see
+	low     int  // minimum number of logged events that the next reconcile has seen
 	cut     bool // the next reconcile may have seen dropped history
 	dropped bool // some history was dropped
 
@@ -35,19 +35,19 @@ type Checker struct {
 
 	running map[string]*pods
 
-	sets []ReplicaSet // scratch
-	out  []Scale      // scratch
+	sets []ReplicaSet // reusable buffer
+	out  []Scale      // reusable buffer
 }
 
-// Event is one stored version of a ReplicaSet. Its Running field is ignored; see
-// Checker.ObservePods.
+// Event is one stored version of a ReplicaSet. Its ExistingPods field is ignored; report pod counts
+// with Checker.ObservePods.
 type Event struct {
 	ReplicaSet
 	Deleted bool
 }
 
 // Limits on the history that a Checker keeps. If the controller lags further behind,
-// IllegalWriteError.Truncated reports that the history was too short.
+// IllegalWriteError.HistoryTruncated reports that the history was too short.
 const (
 	keepEvents = 4096
 	keepSpecs  = 256
@@ -140,7 +140,7 @@ func (c *Checker) judge(from int, created bool) error {
 				continue
 			}
 			if lowest < 0 {
-				lowest = prefix // prefixes grow
+				lowest = prefix // later reconciles never see less history
 			}
 			if lowestSpec < 0 || k < lowestSpec {
 				lowestSpec = k

@@ -2,34 +2,36 @@ package deployment
 
 import "slices"
 
-// Chaos describes the pod failures that Explore considers.
+// Chaos limits the pod failures that ExploreAllRollouts simulates.
 type Chaos struct {
-	// Ready limits how many pods of the new version are ever available at once; 0 is no
-	// limit, NoneReady is none.
+	// Ready limits how many pods of the new version are available at once. 0 means no limit, and
+	// NoneReady means that no pod becomes available.
 	Ready int
-	// Losses is how many times, in all, an available pod may become unavailable.
+	// Losses is the total number of times that an available pod may become unavailable during the
+	// rollout.
 	Losses int
 }
 
-// NoneReady is the value of Chaos.Ready for a version whose pods never become available.
+// NoneReady is the value of PodFailureLimits.MaxAvailableNewPods for a version whose pods never
+// become available.
 const NoneReady = -1
 
-// Envelope holds the bounds that apply to all possible rollouts.
+// Envelope holds the pod count bounds that apply to every possible rollout of a Deployment.
 type Envelope struct {
-	// Enumerated is false if there were too many states. The bounds are then only the limits that
-	// follow from maxUnavailable and maxSurge.
+	// Enumerated is false if there were too many states to visit. The bounds then follow from
+	// maxUnavailable and maxSurge alone.
 	Enumerated bool
 	States     int
 	// MinAvailable is the lowest number of available pods, summed over all versions.
 	MinAvailable int
-	// MaxTotal is the highest sum of spec.replicas, and MaxPods the highest number of
-	// non-terminating pods. MaxPods can exceed MaxTotal, because the controller counts desired pods
-	// while a scaled-down ReplicaSet may not have deleted its pods yet.
+	// MaxTotal is the highest sum of spec.replicas, and MaxPods is the highest number of
+	// non-terminating pods. MaxPods can be higher, because a scaled-down ReplicaSet may not have
+	// deleted its pods yet.
 	MaxTotal, MaxPods int
 	// Ends lists the distinct states in which nothing can change any more.
 	Ends []FinalState
-	// Unique is true if spec.replicas changes in the same order in all rollouts. Orders then holds
-	// the successive sizes of each version.
+	// Unique is true if spec.replicas changes in the same order in all rollouts.
+	// SizeSequenceByVersion then holds the successive sizes of each version.
 	Unique bool
 	Orders map[string][]int
 }
@@ -84,9 +86,9 @@ type explorer struct {
 	queue   []state
 	out     []Scale
 	result  Envelope
-	// next has the writes that follow each combination of sizes.
+	// next maps each combination of ReplicaSet sizes to the writes that the controller makes next.
 	next map[state]step
-	many bool // some combination has several next ones
+	many bool // true if some combination of sizes has several successors
 	from state
 }
 
@@ -96,7 +98,8 @@ type step struct {
 	scales []Scale
 }
 
-// newExplorer returns nil if the start does not fit a state.
+// newExplorer returns nil if the initial ReplicaSets are too many or too large to pack into a
+// state.
 func newExplorer(spec Spec, chaos Chaos, sets []ReplicaSet) *explorer {
 	v := NewView(spec, sets...)
 	first := state(0)
@@ -167,7 +170,7 @@ func (x *explorer) sizes(s state) state {
 	return s & (mask | missing)
 }
 
-// run visits all states; false if there are too many.
+// run visits all reachable states. It returns false if there are too many.
 func (x *explorer) run() bool {
 	x.visit(x.from)
 	for len(x.queue) > 0 {

@@ -47,7 +47,7 @@ func (v IntOrPercent) IsPercent() bool { return v.percent }
 // Value is the number before the percent sign, or the number of pods.
 func (v IntOrPercent) Value() int { return int(v.value) }
 
-// String is "3" or "25%".
+// String formats the value as in a manifest, such as "3" or "25%".
 func (v IntOrPercent) String() string {
 	if v.percent {
 		return strconv.Itoa(int(v.value)) + "%"
@@ -63,8 +63,8 @@ func (v IntOrPercent) MarshalJSON() ([]byte, error) {
 	return json.Marshal(v.value)
 }
 
-// UnmarshalJSON reads 3, "3" or "25%". The API refuses "3" in quotes; a drill file may
-// have it, since YAML authors quote.
+// UnmarshalJSON parses 3, "3" or "25%". The Kubernetes API rejects a quoted "3", but drill files
+// may contain it because YAML authors often quote numbers.
 func (v *IntOrPercent) UnmarshalJSON(text []byte) error {
 	s := string(text)
 	if strings.HasPrefix(s, `"`) {
@@ -96,8 +96,8 @@ func (v IntOrPercent) down(total int) int {
 	return int(v.value) * total / 100
 }
 
-// Fenceposts resolves maxSurge and maxUnavailable to pods: surge is rounded up,
-// unavailable down, and if both come to 0, unavailable is 1, whatever replicas is.
+// Fenceposts converts maxSurge and maxUnavailable to pod counts. It rounds maxSurge up and
+// maxUnavailable down. If both results are 0, maxUnavailable becomes 1 for any replica count.
 // util/deployment_util.go:883 (v1.37.2), :887 (v1.34.2)
 func Fenceposts(replicas int, surge, unavailable IntOrPercent) (s, u int) {
 	s, u = surge.up(replicas), unavailable.down(replicas)

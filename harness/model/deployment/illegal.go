@@ -5,15 +5,15 @@ import (
 	"strings"
 )
 
-// IllegalWriteError reports a write that the model cannot explain from any state that the
-// controller can have seen. Its message describes the latest such state.
+// IllegalWriteError reports a ReplicaSet size change that the modelled controller would not make in
+// any state that it could have observed. Its message describes the latest such state.
 type IllegalWriteError struct {
 	Set       string
 	From, To  int
 	Created   bool
-	View      View    // what was stored just before the write
-	Allowed   []Scale // what Reconcile writes there
-	Tried     int     // prefixes and versions of the Deployment that were tried
+	View      View    // stored state just before the write
+	Allowed   []Scale // writes that the model makes in that state
+	Tried     int     // number of combinations of ReplicaSet history and Deployment spec tried
 	Truncated bool    // older history was dropped
 }
 

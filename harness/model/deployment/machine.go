@@ -10,7 +10,7 @@ const NoLimit = -1
 
 // Machine simulates one Deployment, its controller and the ReplicaSet controller, without cache
 // lag. After each reconcile, pods are created or deleted at once and then become available one by
-// one. Settle runs both controllers until nothing changes.
+// one.
 type Machine struct {
 	spec   Spec
 	sets   []ReplicaSet   // oldest first
@@ -20,7 +20,7 @@ type Machine struct {
 	clock  int64
 }
 
-// NewMachine returns a Deployment without ReplicaSets; its Template is empty.
+// NewMachine returns a Deployment without ReplicaSets; its TemplateVersion is empty.
 func NewMachine(spec Spec) *Machine {
 	m := &Machine{spec: spec, limits: map[string]int{}}
 	m.ResetTrace()
@@ -30,7 +30,7 @@ func NewMachine(spec Spec) *Machine {
 // Spec returns the Deployment's spec.
 func (m *Machine) Spec() Spec { return m.spec }
 
-// View is what the controller sees now.
+// View returns the Deployment spec and ReplicaSets that the controller currently sees.
 func (m *Machine) View() View { return NewView(m.spec, m.sets...) }
 
 // ReplicaSet returns the ReplicaSet of a version and whether it exists.
@@ -54,7 +54,8 @@ func (m *Machine) ResetTrace() {
 	m.trace = Trace{Spec: m.spec, Start: m.row("start", nil)}
 }
 
-// LimitAvailable caps a version's available pods at n from now on. NoLimit removes the cap.
+// LimitAvailable caps a version's available pods at n from now on. NoAvailabilityLimit removes the
+// cap.
 func (m *Machine) LimitAvailable(version string, n int) {
 	if m.limits[version] = n; n == NoLimit {
 		delete(m.limits, version)
@@ -66,7 +67,7 @@ func (m *Machine) LimitAvailable(version string, n int) {
 	}
 }
 
-// Deploy applies the template of a version.
+// Deploy sets the Deployment's pod template to the given version.
 func (m *Machine) Deploy(version string) {
 	m.change("deploy "+version, func(s *Spec) { s.Template = version })
 }
@@ -169,8 +170,8 @@ func (m *Machine) readyOne(r *ReplicaSet) bool {
 	return true
 }
 
-// Settle lets the controllers act until nothing changes, or max steps. It returns the
-// number of steps; a result of max means that it may not have settled.
+// Settle runs the controllers until nothing changes, for at most max steps, and returns the number
+// of steps. A result of max means that the Deployment may still be changing.
 func (m *Machine) Settle(max int) int {
 	for n := range max {
 		if !m.Reconcile() && !m.Ready() {

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Bounds holds the earliest and latest delay between a cause and its effect. By excludes processing
-// latency.
+// Bounds holds the shortest and longest delay between a cause and its effect. NotAfter excludes
+// processing latency.
 type Bounds struct{ NotBefore, By time.Duration }
 
 // timestampResolution is the precision to which the API truncates timestamps.

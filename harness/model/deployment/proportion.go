@@ -25,7 +25,7 @@ func (p *reconciler) scale() {
 	case active <= 1:
 		p.scaleOnly(only)
 	case p.saturated():
-		// FindActiveOrLatest left the old ones newest first.
+		// Upstream's FindActiveOrLatest leaves the old ReplicaSets sorted newest first.
 		for i := len(p.Sets) - 1; i >= 0; i-- {
 			if i != p.New && p.Sets[i].Replicas > 0 {
 				p.write(i, 0, RuleSaturated)
@@ -36,8 +36,8 @@ func (p *reconciler) scale() {
 	}
 }
 
-// scaleOnly gives the whole size to the only active ReplicaSet; if there is none, to the
-// new one, or else the youngest. util/deployment_util.go:356 (v1.37.2), :357 (v1.34.2)
+// scaleOnly scales the only active ReplicaSet to spec.replicas. If none is active, it scales the
+// new ReplicaSet, or else the youngest. util/deployment_util.go:356 (v1.37.2), :357 (v1.34.2)
 func (p *reconciler) scaleOnly(only int) {
 	if only == NoSet {
 		if only = p.New; only == NoSet {
@@ -107,7 +107,8 @@ func (p *reconciler) appendActive(add int) {
 	}
 }
 
-// before is the order by size, then age. pkg/controller/controller_utils.go:1245, :1258 (v1.37.2)
+// before reports whether a is scaled before b. ReplicaSets are ordered by size, then by age.
+// pkg/controller/controller_utils.go:1245, :1258 (v1.37.2)
 func before(a, b Scale, add int) bool {
 	if a.From != b.From {
 		return a.From > b.From

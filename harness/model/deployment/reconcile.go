@@ -24,7 +24,7 @@ func AppendReconcile(out []Scale, v *View) []Scale {
 type reconciler struct {
 	*View
 	out   []Scale
-	first int // index in out of this reconcile's first write
+	first int // index in out of the first write of this reconcile
 
 	created bool // this reconcile created the new ReplicaSet
 	size    int  // initial size of the created ReplicaSet

@@ -7,10 +7,11 @@ import (
 	"slices"
 )
 
-// KeepAll as History.Limit keeps every revision, as the largest int32 does.
+// KeepAll is the revision history limit that keeps every revision, as the largest int32 does in
+// Kubernetes.
 const KeepAll = -1
 
-// A Revision is a ReplicaSet as the rollout history sees it.
+// A Revision is one entry of a Deployment's rollout history. It corresponds to one ReplicaSet.
 type Revision struct {
 	Number   int
 	Template string
@@ -25,10 +26,10 @@ type Revision struct {
 	created int
 }
 
-// History is the revisions of a Deployment. Start with NewHistory.
+// History simulates the revision history of a Deployment. Create one with NewHistory.
 type History struct {
-	Name   string // of the Deployment, for messages
-	Limit  int    // revisionHistoryLimit, or KeepAll
+	Name   string // used in error messages
+	Limit  int    // revisionHistoryLimit, or KeepAllRevisions
 	Paused bool
 
 	sets    []Revision
@@ -38,7 +39,7 @@ type History struct {
 // NewHistory returns the history of a Deployment without ReplicaSets.
 func NewHistory(name string, limit int) *History { return &History{Name: name, Limit: limit} }
 
-// The errors of kubectl rollout undo. kubectl prints ErrSkipped but does not fail.
+// The errors of kubectl rollout undo. kubectl prints ErrRollbackSkipped but does not fail.
 var (
 	ErrNoHistory        = errors.New("no rollout history found")
 	ErrRevisionNotFound = errors.New("unable to find specified revision")
@@ -53,13 +54,14 @@ func (h *History) Revisions() []Revision {
 	return out
 }
 
-// byRevision is the order of removal: number, then age.
+// byRevision orders revisions for deletion: by revision number, then by age.
 // util/deployment_util.go:959 (v1.37.2), :964 (v1.34.2)
 func byRevision(a, b Revision) int {
 	return cmp.Or(cmp.Compare(a.Number, b.Number), cmp.Compare(a.created, b.created))
 }
 
-// Current returns the revision of the desired template, or the zero value before the first Update.
+// Current returns the revision of the desired template, or the zero value before the first
+// ApplyTemplate.
 func (h *History) Current() Revision {
 	for _, r := range h.sets {
 		if r.Current {
@@ -134,11 +136,11 @@ func (h *History) Cleanup() (removed []Revision) {
 	return removed
 }
 
-// Undo is kubectl rollout undo.
+// Undo rolls back to the previous revision, as kubectl rollout undo does.
 func (h *History) Undo() error { return h.UndoTo(0) }
 
-// UndoTo is kubectl rollout undo --to-revision=n: it applies the template of revision n,
-// and with 0 that of the second highest number, whether that version ever worked or not.
+// UndoTo applies the template of revision n, as kubectl rollout undo --to-revision=n does. If n is
+// 0, it uses the second highest revision, even if that version never worked.
 // k8s.io/kubectl/pkg/polymorphichelpers/rollback.go:99 (v0.37.2)
 func (h *History) UndoTo(n int) error {
 	r, err := h.target(n)

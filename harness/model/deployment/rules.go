@@ -9,7 +9,8 @@ import (
 // A Group is a range of releases whose Deployment controller behaves the same.
 type Group string
 
-// The groups, oldest first. Releases inside one were compared with diff.
+// The groups of Kubernetes releases, oldest first. The controller source of the releases within a
+// group was compared with diff.
 const (
 	Group129 Group = "1.29-1.33"
 	Group134 Group = "1.34"
@@ -23,14 +24,15 @@ func Groups() []Group { return []Group{Group129, Group134, Group135, Group137} }
 // groupStarts holds the first release of every group but the oldest.
 var groupStarts = []string{"v1.34.0", "v1.35.0", "v1.37.0"}
 
-// Rules has one field for each behaviour that differs between versions. None affects ReplicaSet
-// sizes, so Reconcile takes no Rules.
+// Rules has one field for each Deployment controller behaviour that differs between Kubernetes
+// releases. None of them affects ReplicaSet sizes, so Reconcile does not need them.
 type Rules struct {
 	// Group names the releases that these rules describe.
 	Group Group
 
-	// RequeuesAtMinReady rechecks a pod minReadySeconds after it became ready. Older releases wait
-	// a second longer. pkg/controller/replicaset/replica_set.go:507 (v1.34.2), :482 (v1.33.4)
+	// RequeuesAtMinReady is true if the ReplicaSet controller rechecks a pod exactly
+	// minReadySeconds after it became ready. Older releases wait a second longer.
+	// pkg/controller/replicaset/replica_set.go:507 (v1.34.2), :482 (v1.33.4)
 	RequeuesAtMinReady bool
 
 	// SyncsOnEveryPodDeletion syncs a Recreate Deployment whenever one of its pods is deleted.
@@ -44,7 +46,8 @@ type Rules struct {
 	ReportsTerminating bool
 }
 
-// RulesForGroup returns the rules of a group; an unknown one gets the newest rules.
+// RulesForGroup returns the controller rules of a release group, or the newest rules if the group
+// is unknown.
 func RulesForGroup(group Group) Rules {
 	switch group {
 	case Group129:

@@ -8,8 +8,8 @@ type DeploymentMove func(*Machine)
 // DeployVersion returns a move that deploys a version whose pods all become available, one by one.
 func DeployVersion(version string) DeploymentMove { return DeployLimited(version, NoLimit) }
 
-// DeployLimited applies another version of which at most ready pods ever become
-// available. With less than all, the rollout stalls.
+// DeployLimited returns a move that deploys a version of which at most ready pods become available.
+// The rollout stalls if that is fewer than spec.replicas.
 func DeployLimited(version string, ready int) DeploymentMove {
 	return func(m *Machine) {
 		m.LimitAvailable(version, ready)
@@ -20,7 +20,7 @@ func DeployLimited(version string, ready int) DeploymentMove {
 // ScaleTo changes spec.replicas.
 func ScaleTo(replicas int) DeploymentMove { return func(m *Machine) { m.Scale(replicas) } }
 
-// Recover lifts the limit on a version.
+// Recover returns a move that lets all pods of a version become available again.
 func Recover(version string) DeploymentMove {
 	return func(m *Machine) { m.LimitAvailable(version, NoLimit) }
 }

@@ -1,7 +1,7 @@
 package deployment
 
-// stateSet is a hash set of states: open addressing, at most half full. A state is never
-// all ones, so its complement is never 0 and 0 marks a free slot.
+// stateSet is a hash set of states that uses open addressing and is at most half full. It stores
+// the complement of each state, so that 0 can mark a free slot; no state has all bits set.
 type stateSet struct {
 	slots []state
 	count int
@@ -9,7 +9,7 @@ type stateSet struct {
 
 func newStateSet() stateSet { return stateSet{slots: make([]state, 1<<12)} }
 
-// add reports whether s is new.
+// add inserts s and reports whether it was new.
 func (t *stateSet) add(s state) bool {
 	if 2*t.count >= len(t.slots) {
 		t.grow()

@@ -6,14 +6,15 @@ import (
 	"strings"
 )
 
-// Write is a Scale that identifies its ReplicaSet by version name.
+// Write is one change to a ReplicaSet's spec.replicas. It identifies the ReplicaSet by version
+// name.
 type Write struct {
 	Version  string
 	From, To int
 	Why      Rule
 }
 
-// A VersionRow is one ReplicaSet in a Row.
+// A VersionRow holds the pod counts of one ReplicaSet at one point in a trace.
 type VersionRow struct {
 	Name                      string
 	Replicas, Pods, Available int
@@ -21,12 +22,13 @@ type VersionRow struct {
 
 // Row is the state after one event: a move, a reconcile that wrote, or a pod that became available.
 type Row struct {
-	// Event is empty for a reconcile, which sets Writes instead.
+	// Event describes the move or pod change that produced this row. It is empty for a reconcile,
+	// which sets Writes instead.
 	Event     string
 	Writes    []Write
 	Versions  []VersionRow // oldest first
-	Available int          // of all versions
-	Total     int          // spec.replicas of all versions
+	Available int          // summed over all versions
+	Total     int          // spec.replicas, summed over all versions
 }
 
 // Version returns the row of a version; it is zero before its ReplicaSet exists.
@@ -39,7 +41,8 @@ func (r Row) Version(name string) VersionRow {
 	return VersionRow{Name: name}
 }
 
-// Trace lists the events after Start. Spec is the final spec.
+// Trace holds the initial state of a simulated Deployment and its state after each event. Spec is
+// the final spec.
 type Trace struct {
 	Spec  Spec
 	Start Row
@@ -80,17 +83,17 @@ func (t Trace) Writes() []Write {
 	return out
 }
 
-// MinAvailable returns the lowest number of available pods in any row, including Start.
+// MinAvailable returns the lowest number of available pods in any row, including InitialRow.
 func (t Trace) MinAvailable() int {
 	return slices.MinFunc(t.all(), func(a, b Row) int { return a.Available - b.Available }).Available
 }
 
-// MaxTotal returns the highest sum of spec.replicas in any row, including Start.
+// MaxTotal returns the highest sum of spec.replicas in any row, including InitialRow.
 func (t Trace) MaxTotal() int {
 	return slices.MaxFunc(t.all(), func(a, b Row) int { return a.Total - b.Total }).Total
 }
 
-// Final is the last row, or the start when nothing happened.
+// Final returns the last row, or the initial row if nothing happened.
 func (t Trace) Final() Row {
 	if len(t.Rows) == 0 {
 		return t.Start

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Spec is the part of a Deployment's spec that decides sizes.
+// Spec holds the fields of a Deployment's spec that determine the ReplicaSet sizes.
 type Spec struct {
 	Replicas    int
 	Surge       IntOrPercent // maxSurge
@@ -65,7 +65,7 @@ const NoAnnotation = -1
 // ReplicaSet holds the ReplicaSet fields that the Deployment controller reads.
 type ReplicaSet struct {
 	Name    string
-	Created int64 // creation, in seconds or just in order; names break a tie
+	Created int64 // in seconds, or any increasing number; ties are ordered by name
 	// Replicas is spec.replicas.
 	Replicas int
 	// Pods is status.replicas: pods that are not terminating.
@@ -73,10 +73,10 @@ type ReplicaSet struct {
 	// Available is status.availableReplicas.
 	Available int
 	// Running counts existing pods, including terminating ones but not failed or succeeded ones.
-	// Only the Recreate strategy reads Running and Pods.
+	// Only the Recreate strategy reads this field and StatusReplicas.
 	Running int
-	// Desired and Max are the annotations deployment.kubernetes.io/desired-replicas and
-	// max-replicas, or NoAnnotation.
+	// Desired and MaxReplicasAnnotation hold the annotations
+	// deployment.kubernetes.io/desired-replicas and max-replicas, or NoAnnotation.
 	Desired, Max int
 }
 
@@ -86,12 +86,12 @@ func (r ReplicaSet) CompareAge(other ReplicaSet) int {
 	return cmp.Or(cmp.Compare(r.Created, other.Created), cmp.Compare(r.Name, other.Name))
 }
 
-// View is the snapshot that one reconcile reads.
+// View is the snapshot of a Deployment and its ReplicaSets that one reconcile reads.
 type View struct {
 	Spec Spec
 	// Sets are the ReplicaSets, oldest first.
 	Sets []ReplicaSet
-	// New is the index of the ReplicaSet with the desired template, or NoSet.
+	// New is the index of the ReplicaSet with the desired template, or NoReplicaSetIndex.
 	New int
 	// StatusReplicas is the Deployment's status.replicas. Proportional scaling uses it if the
 	// max-replicas annotation is missing or zero.
@@ -112,10 +112,11 @@ func NewView(spec Spec, sets ...ReplicaSet) View {
 	return v
 }
 
-// Scale is one write to a ReplicaSet's spec.replicas. If From equals To, only the annotations
-// change.
+// Scale is one write to a ReplicaSet's spec.replicas. If the replica count stays the same, only the
+// annotations change.
 type Scale struct {
-	// Set is an index of View.Sets, or NoSet for the new ReplicaSet that is created.
+	// Set is an index of View.ReplicaSets, or NoReplicaSetIndex for the new ReplicaSet that is
+	// created.
 	Set      int
 	From, To int
 	Why      Rule

@@ -11,7 +11,7 @@ import (
 // release.
 type Rule string
 
-// The modelled rules.
+// The API server and controller rules that the model implements.
 const (
 	RuleNoBudget  Rule = "noBudget"
 	RuleMany      Rule = "moreThanOneBudget"

@@ -18,7 +18,7 @@ const (
 	AlwaysAllow Policy = "AlwaysAllow"
 )
 
-// A Budget is a PodDisruptionBudget. The API allows at most one of the two limits.
+// A Budget is a PodDisruptionBudget. The API allows at most one of MinAvailable and MaxUnavailable.
 // pkg/apis/policy/validation/validation.go:53
 type Budget struct {
 	Name           string
@@ -30,7 +30,7 @@ type Budget struct {
 // Phase is status.phase of a pod.
 type Phase string
 
-// The phases.
+// Values of a pod's status.phase.
 const (
 	Pending   Phase = "Pending"
 	Running   Phase = "Running"
@@ -45,13 +45,13 @@ type Pod struct {
 	Ready bool
 	// Deleting is true if the pod has a deletionTimestamp.
 	Deleting bool
-	// Controller is the key of the pod's controller in Scales, or empty. It names the Deployment,
-	// or the ReplicaSet if something else, such as an Argo Rollout, owns it. disruption.go:297,
-	// :322
+	// Controller is the key of the pod's controller in ReplicasByController, or empty. It names the
+	// Deployment, or the ReplicaSet if something else, such as an Argo Rollout, owns it.
+	// disruption.go:297, :322
 	Controller string
 }
 
-// Scales is spec.replicas by controller.
+// Scales maps the name of each pod controller to its spec.replicas.
 type Scales map[string]int
 
 // expected returns the PDB's expectedPods and desiredHealthy.
@@ -99,14 +99,14 @@ type Status struct {
 	SyncFailed string `json:",omitempty"`
 }
 
-// DeletionTimeout is how long a granted eviction counts without the pod being deleted.
+// DeletionTimeout is how long a granted eviction counts against the PDB if the pod is not deleted.
 // disruption.go:70
 const DeletionTimeout = 2 * time.Minute
 
 // Sync computes the PDB's new status from its pods. disruption.go:732
 func (b Budget) Sync(before Status, pods []Pod, scales Scales, now time.Duration) Status {
 	expected, desired, err := b.expected(pods, scales)
-	if err != nil { // failSafe keeps all other fields. disruption.go:980
+	if err != nil { // upstream's failSafe keeps all other status fields. disruption.go:980
 		before.DisruptionsAllowed, before.SyncFailed = 0, err.Error()
 		return before
 	}

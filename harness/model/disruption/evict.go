@@ -15,7 +15,8 @@ const (
 	InternalServerError = 500
 )
 
-// maxDisrupted is MaxDisruptedPodSize. eviction.go:55
+// maxDisrupted is the maximum length of a PDB's status.disruptedPods (MaxDisruptedPodSize).
+// eviction.go:55
 const maxDisrupted = 2000
 
 // MatchingPDB is a PDB that selects the pod, with its status.
@@ -30,9 +31,9 @@ type Request struct {
 	PDBs   []MatchingPDB
 	Now    time.Duration
 	DryRun bool
-	// OtherUID adds a UID precondition that the pod does not meet. For a pod that is not subject to
-	// a PDB, the response then takes ten seconds because conflicts are retried. eviction.go:60,
-	// :167
+	// OtherUID adds a UID precondition that does not match the pod. If no PDB applies to the pod,
+	// the response then takes ten seconds, because the API server retries conflicts.
+	// eviction.go:60, :167
 	OtherUID bool
 }
 
@@ -118,7 +119,8 @@ func (q Request) remove(a Response, onConflict int) Response {
 
 const violates = "Cannot evict pod as it would violate the pod's disruption budget."
 
-// stillProcessed models createTooManyRequestsError. eviction.go:414
+// stillProcessed returns the 429 response for a PDB that is still being processed
+// (createTooManyRequestsError). eviction.go:414
 func stillProcessed(b Budget) Response {
 	return Response{
 		Code: TooManyRequests, RetryAfter: 10, Message: violates,

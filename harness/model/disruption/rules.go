@@ -7,10 +7,12 @@ import "reckon.dev/reckon/harness/model/k8sversion"
 type Rules struct {
 	// group is the index into groups, which selects the source line numbers.
 	group int
-	// ReportsReason explains why an eviction is rejected although enough pods are healthy. Older
-	// releases report "needs 2 healthy pods and has 3 currently". eviction.go:450; :437 (v1.34.2)
+	// ReportsReason is true if the API server explains why it rejects an eviction although enough
+	// pods are healthy. Older releases report "needs 2 healthy pods and has 3 currently".
+	// eviction.go:450; :437 (v1.34.2)
 	ReportsReason bool
-	// CauseOnForbidden adds a cause to the two 403 responses. eviction.go:432; :430 (v1.36.0)
+	// CauseOnForbidden is true if the API server includes a cause in its two kinds of 403 response
+	// to an eviction. eviction.go:432; :430 (v1.36.0)
 	CauseOnForbidden bool
 }
 

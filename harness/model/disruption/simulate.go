@@ -28,18 +28,18 @@ type EvictionScript struct {
 	// Surge is the number of ready pods above Replicas, as during a rolling update.
 	Surge   int
 	Budgets []Budget
-	// Evictions is the number of requests. 0 drains all original pods, until they are gone or the
-	// drain is blocked for good.
+	// Evictions is the number of eviction requests to send. 0 means to continue until all original
+	// pods are gone or the drain is permanently blocked.
 	Evictions int
-	// Rounds, if not 0, drains like kubectl. Each round evicts every remaining pod, except those
-	// that returned an error, and new pods become ready between rounds. The drain ends after this
-	// many rounds without success. The real kubectl evicts concurrently and stops only at
-	// --timeout. k8s.io/kubectl/pkg/drain/drain.go:284 (v0.37.2)
+	// Rounds is the number of unsuccessful rounds after which a kubectl-style drain gives up; 0
+	// disables that mode. Each round evicts every remaining pod, except those that returned an
+	// error. New pods become ready between rounds. The real kubectl evicts concurrently and stops
+	// only at --timeout. k8s.io/kubectl/pkg/drain/drain.go:284 (v0.37.2)
 	Rounds      int
 	Replacement Replacement
 }
 
-// A Row is one eviction.
+// A Row holds the result of one eviction request.
 type Row struct {
 	Pod      string
 	Response Response
@@ -47,14 +47,15 @@ type Row struct {
 	Status Status
 	// Ready is the number of ready, non-terminating pods right after the response.
 	Ready int
-	// Round is the drain round, starting at 1, if EvictionScript.Rounds is set.
+	// Round is the drain round, starting at 1, if EvictionScript.MaxFailedDrainRounds is set.
 	Round int
 }
 
 // Snapshot holds the PDB status and the pod counts at one instant.
 type Snapshot struct {
 	Status Status
-	// Ready counts ready pods and Live all pods. Both exclude terminating pods.
+	// Ready counts the ready pods, and NonTerminatingPods counts all pods. Both exclude terminating
+	// pods.
 	Ready, Live int
 }
 
@@ -230,7 +231,7 @@ func (t Trace) Codes() []int {
 	return out
 }
 
-// Allowed is disruptionsAllowed at the start and after each eviction.
+// Allowed returns the PDB's disruptionsAllowed at the start and after each eviction.
 func (t Trace) Allowed() []int {
 	out := []int{t.Start.DisruptionsAllowed}
 	for _, r := range t.Rows {

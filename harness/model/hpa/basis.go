@@ -11,14 +11,14 @@ import (
 // Rule identifies one piece of controller logic, independent of its line number in a release.
 type Rule string
 
-// The modelled rules.
+// The HPA controller rules that the model implements.
 const (
 	RuleBase       Rule = "base"       // a sync starts from spec.replicas, not status.replicas
 	RuleActive     Rule = "active"     // a size could be computed from the metric
 	RuleIgnored    Rule = "ignored"    // pods that are being deleted do not count
 	RuleReady      Rule = "ready"      // for memory, unready pods count too
 	RuleTolerance  Rule = "tolerance"  // a ratio near 1 changes nothing
-	RuleMultiple   Rule = "multiple"   // otherwise the ratio is multiplied by the existing pods
+	RuleMultiple   Rule = "multiple"   // outside the tolerance, the usage ratio is multiplied by the existing pods
 	RuleMissing    Rule = "missing"    // pods without metrics are assumed to be at the target
 	RuleDirection  Rule = "direction"  // assumed metrics must not reverse the direction
 	RuleStabilized Rule = "stabilized" // the highest recommendation of the last five minutes wins

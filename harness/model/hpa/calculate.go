@@ -5,7 +5,7 @@ import (
 	"math"
 )
 
-// tolerance is --horizontal-pod-autoscaler-tolerance as it is by default
+// tolerance is the default of --horizontal-pod-autoscaler-tolerance
 // (pkg/controller/podautoscaler/config/v1alpha1/defaults.go:53, v1.37.2).
 const tolerance = 0.1
 
@@ -23,7 +23,7 @@ type Pods struct {
 // ErrNoMetrics is returned when no pod has metrics. The sync then fails and changes nothing.
 var ErrNoMetrics = errors.New("no pod has a reading")
 
-// Usage holds the usage of each measured pod and the target usage.
+// Usage holds the metric value of each pod that has metrics, and the HPA's target value per pod.
 type Usage struct{ Each, Target int64 }
 
 // Calculate returns the recommended replica count (calcPlainMetricReplicas,

@@ -1,11 +1,11 @@
 // Package hpa models the HorizontalPodAutoscaler controller of kube-controller-manager. It supports
 // one resource or external metric with an AverageValue target, without spec.behavior.
 //
-// In each sync, Calculate recommends a size from the pod metrics. Autoscaler.Sync then keeps the
-// highest recommendation of the last five minutes and clamps it. A recommendation starts from the
-// target's spec.replicas. But if usage is outside the tolerance and every pod has metrics, it is a
-// multiple of the existing pods, including a rolling update's surge. That code path can scale up
-// although usage is below the target (kubernetes#85027, #89465).
+// In each sync, RecommendReplicas recommends a size from the pod metrics. Autoscaler.Sync then
+// keeps the highest recommendation of the last five minutes and clamps it. A recommendation starts
+// from the target's spec.replicas. But if usage is outside the tolerance and every pod has metrics,
+// it is a multiple of the existing pods, including a rolling update's surge. That code path can
+// scale up although usage is below the target (kubernetes#85027, #89465).
 //
 // An external metric, such as incoming requests, does not grow with the pods. Outside the
 // tolerance, the recommendation is the total divided by the target. Inside, it is the target's

@@ -36,8 +36,9 @@ func (a Autoscaler) syncs(running, pending int) []Autoscaler {
 	return out
 }
 
-// Reaches reports whether one sync with these pods can choose size, and returns the resulting
-// state. Of several such states, it returns the one with the highest remembered recommendation.
+// Reaches reports whether one HPA sync can scale to size, given these running and pending pods. It
+// also returns the resulting state. If there are several, it returns the one with the highest
+// recommendation in its stabilization window.
 func (a Autoscaler) Reaches(size, running, pending int) (reached Autoscaler, ok bool) {
 	for _, next := range a.syncs(running, pending) {
 		if next.Current == size && (!ok || next.highest > reached.highest) {
@@ -52,7 +53,8 @@ type MaxPodsFunc func(replicas int) int
 
 // Envelope describes the sizes that the HPA can choose during an update.
 type Envelope struct {
-	// Sizes lists the reachable sizes in ascending order. Only the first is certain.
+	// Sizes lists the reachable replica counts in ascending order. Only the first is certain to
+	// occur.
 	Sizes []int
 	// Unique is true if each size has at most one successor, so that the order is known.
 	Unique bool

@@ -12,8 +12,8 @@ const (
 // Bounds are minReplicas and maxReplicas.
 type Bounds struct{ Min, Max int }
 
-// Autoscaler is the controller's state for one target. It is valid for less than
-// StabilizationWindow.
+// Autoscaler is the HPA controller's state for one scale target. Recommendations never expire in
+// the model, so it is valid only for periods shorter than StabilizationWindow.
 type Autoscaler struct {
 	rules   Rules
 	Bounds  Bounds
@@ -55,8 +55,9 @@ func (a Autoscaler) adopt(proposed int, err error) Autoscaler {
 	return a
 }
 
-// clamp keeps a size between the bounds, and from more than doubling
-// (convertDesiredReplicasWithRules, horizontal.go:1371, v1.37.2).
+// clamp keeps a replica count between minReplicas and maxReplicas, and limits a scale-up to twice
+// the current count or 4, whichever is larger (convertDesiredReplicasWithRules, horizontal.go:1371,
+// v1.37.2).
 func (a Autoscaler) clamp(size int) int {
 	return max(a.Bounds.Min, min(size, a.Bounds.Max, max(2*a.Current, 4)))
 }

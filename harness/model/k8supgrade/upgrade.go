@@ -27,7 +27,7 @@ type Workload struct {
 // Effect is what an upgrade does to a workload.
 type Effect string
 
-// The effects.
+// The effects that a kube-controller-manager upgrade can have on a workload.
 const (
 	Untouched Effect = "untouched"
 	// Revised means that the workload gets a new ControllerRevision, but no pod changes.

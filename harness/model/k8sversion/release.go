@@ -30,7 +30,7 @@ var reviewed = map[string]bool{
 	"v1.38.0-rc.0": true,
 }
 
-// Unconfirmed is the note on every prediction for which IsConfirmed is false.
+// Unconfirmed is the note on every prediction for which IsConfirmedByRuns is false.
 const Unconfirmed = "the rules for Kubernetes 1.38 come from the source of v1.38.0-rc.0 and are not yet confirmed by a run"
 
 // IsConfirmed reports whether real runs have confirmed the rules that a version gets.

@@ -30,12 +30,14 @@ type SliceChange struct {
 	At        time.Duration
 	Slice     string
 	Endpoints []Endpoint
-	// Listed is true if the version comes from a list, and so existed before At.
+	// Listed is true if this version of the EndpointSlice came from a list call rather than a watch
+	// event, so it already existed before At.
 	Listed bool
 }
 
-// Rules holds the pods that new connections are spread over. The rules take effect between From and
-// To, and last until the next ones. Without pods, connections are refused.
+// Rules is one version of kube-proxy's routing rules for a Service: the pods that receive new
+// connections. It takes effect between EarliestStart and LatestStart and lasts until the next
+// version. Without pods, connections are refused.
 type Rules struct {
 	From, To time.Duration
 	Pods     []string

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Verbosity is the kube-proxy log level that Parse needs.
+// Verbosity is the kube-proxy log level that ParseLogLine needs.
 const Verbosity = 4
 
 // LogEntry is a parsed line of kube-proxy's log.
@@ -34,12 +34,12 @@ const (
 // (pkg/proxy/config/config.go:125, 142 and 161, and pkg/proxy/iptables/proxier.go:1373, 660 and
 // 649, v1.37.2).
 var logMessages = map[string]LogKind{
-	"Calling handler.OnEndpointSliceAdd":    SliceChanged, // 4
-	"Calling handler.OnEndpointSliceUpdate": SliceChanged, // 4
-	"Calling handler.OnEndpointsDelete":     SliceChanged, // 4
-	"Reloading service iptables data":       WriteStarted, // 2
-	"Sync failed":                           SyncFailed,   // 0
-	"SyncProxyRules complete":               SyncDone,     // 2
+	"Calling handler.OnEndpointSliceAdd":    SliceChanged, // verbosity 4
+	"Calling handler.OnEndpointSliceUpdate": SliceChanged, // verbosity 4
+	"Calling handler.OnEndpointsDelete":     SliceChanged, // verbosity 4
+	"Reloading service iptables data":       WriteStarted, // verbosity 2
+	"Sync failed":                           SyncFailed,   // verbosity 0
+	"SyncProxyRules complete":               SyncDone,     // verbosity 2
 }
 
 // Parse parses a kube-proxy log line from a node whose clock is UTC. The entry's time is relative

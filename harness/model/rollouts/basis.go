@@ -15,7 +15,8 @@ type Basis = sourceref.Basis
 // Rule identifies one piece of controller logic, independent of its line number in a release.
 type Rule string
 
-// The modelled rules. RuleBranchX corresponds to Decision.Branch X.
+// The Argo Rollouts controller rules that the model implements. The first nine correspond to the
+// values of WeightDecision.Branch.
 const (
 	RuleBranchA             Rule = "branchA"
 	RuleBranchB             Rule = "branchB"

@@ -25,7 +25,7 @@ func Promote(spec Spec, s Status) Status {
 	return SkipStep(spec, s)
 }
 
-// SkipStep is promote --skip-current-step.
+// SkipStep returns the status after promote --skip-current-step.
 // pkg/kubectl-argo-rollouts/cmd/promote/promote.go:144 (v1.8.2)
 func SkipStep(spec Spec, s Status) Status {
 	if s.Index < len(spec.Steps) {
@@ -34,15 +34,15 @@ func SkipStep(spec Spec, s Status) Status {
 	return s
 }
 
-// SkipAllSteps is promote --skip-all-steps: the index jumps to the end, without
-// promoteFull. pkg/kubectl-argo-rollouts/cmd/promote/promote.go:156 (v1.8.2)
+// SkipAllSteps returns the status after promote --skip-all-steps, which moves the step index to the
+// end without setting promoteFull. pkg/kubectl-argo-rollouts/cmd/promote/promote.go:156 (v1.8.2)
 func SkipAllSteps(spec Spec, s Status) Status {
 	s.Index = len(spec.Steps)
 	return s
 }
 
-// PromoteFull is promote --full; it does nothing when already promoted.
-// pkg/kubectl-argo-rollouts/cmd/promote/promote.go:159 (v1.8.2)
+// PromoteFull returns the status after promote --full, which does nothing if the Rollout is already
+// promoted. pkg/kubectl-argo-rollouts/cmd/promote/promote.go:159 (v1.8.2)
 func PromoteFull(_ Spec, s Status) Status {
 	if s.Current != s.Stable {
 		s.PromoteFull = true

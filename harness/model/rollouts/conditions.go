@@ -12,8 +12,8 @@ const (
 	ReasonTimedOut  = "ProgressDeadlineExceeded"
 )
 
-// Progress is the Progressing condition. At is when the progress deadline timer started, in
-// seconds.
+// Progress models the Rollout's Progressing condition: its reason, and when the progress deadline
+// timer started.
 type Progress struct {
 	Reason string `json:"reason,omitempty"`
 	At     int    `json:"at,omitempty"`

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// Service holds a Service's selector. Managed is true once the controller has adopted and annotated
-// the Service.
+// Service holds a Service's selector. ManagedByController is true once the controller has adopted
+// and annotated the Service.
 type Service struct {
 	Selector string `json:"selector,omitempty"`
 	Managed  bool   `json:"managed,omitempty"`
@@ -20,8 +20,8 @@ type Subsets struct {
 	Stable string `json:"stable,omitempty"`
 }
 
-// World is the cluster state around a Rollout's spec. Recordings of existing Rollouts store it as
-// JSON in their headers.
+// World is the simulated cluster state of one Rollout, apart from its spec: ReplicaSets, status,
+// Services and routing. Recordings of existing Rollouts store it as JSON in their headers.
 type World struct {
 	Sets []ReplicaSet `json:"sets"` // oldest first
 	State
@@ -45,8 +45,8 @@ type State struct {
 	Stale          int           `json:"-"` // pods that are older than spec.restartAt
 }
 
-// Machine simulates one Rollout and its controller. Reconcile and Settle run the controller; the
-// other mutating methods are external changes.
+// Machine simulates one Rollout and its controller. Reconcile and ReconcileUntilStable run the
+// controller. The other mutating methods simulate changes by users or the cluster.
 type Machine struct {
 	rules Rules
 	// spec is shared between clones, so an edit must replace it.
@@ -54,7 +54,7 @@ type Machine struct {
 	world World
 	trace *Trace
 	woken string
-	// steps is the hash of spec.Steps.
+	// steps is the hash of the Rollout's canary steps.
 	steps string
 	// instantReadiness is set by EnableInstantReadiness.
 	instantReadiness bool
@@ -62,7 +62,7 @@ type Machine struct {
 	controllerDown bool
 	// specPaused is spec.paused.
 	specPaused bool
-	// watcher is the Watch callback, or nil while a trace is kept.
+	// watcher is the OnStateChange callback, or nil while a trace is kept.
 	watcher func(*World)
 	by      decisionSource
 	// before, start and others are scratch buffers for a reconcile's copies of the ReplicaSets.
@@ -110,15 +110,16 @@ func (m *Machine) Clone() *Machine {
 	return &c
 }
 
-// Watch calls look with every later state that traffic can encounter, including those between the
-// Service, subset and weight writes of one reconcile. It turns tracing off.
+// Watch registers a callback for every later state that traffic can encounter. That includes the
+// states between the Service, subset and weight writes of one reconcile. It turns tracing off.
 func (m *Machine) Watch(look func(*World)) {
 	m.watcher, m.trace = look, nil
 	m.before, m.start, m.others = nil, nil, nil
 }
 
-// DecidedBy returns the rules behind the current state: the rule that chose or skipped the weight,
-// any check that blocked it, and rollbackWindow if it skipped the steps.
+// DecidedBy returns the controller rules that produced the current state. These are the rule that
+// chose or skipped the canary weight, any check that blocked the weight, and rollbackWindow if it
+// skipped the steps.
 func (m *Machine) DecidedBy() []Rule {
 	out := []Rule{cmp.Or(m.by.rule, ruleOf(m.by.branch)), heldBy[m.by.held]}
 	if InWindow(m.world.Sets, m.world.Template, m.world.Status.Stable, m.spec.WindowRevisions) {
@@ -134,7 +135,7 @@ type decisionSource struct {
 	held   string
 }
 
-// heldBy maps the values of Row.BlockedBy to their rules.
+// heldBy maps the values of Row.WeightBlockedBy to their rules.
 var heldBy = map[string]Rule{"G": RuleStableGuard, "I": RuleSubsetGuard}
 
 func (m *Machine) setSpec(spec Spec) { m.spec, m.steps = &spec, "steps "+spec.StepsString() }

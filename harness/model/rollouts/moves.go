@@ -36,15 +36,16 @@ const (
 	ActController  MoveKind = "controller"      // replace the controller with Version; "" restarts the same one
 )
 
-// RolloutMove is one action on a Rollout. Fields that its kind does not use are ignored.
+// RolloutMove is one user action on a Rollout, or one change to its pods. Fields that its kind does
+// not use are ignored.
 type RolloutMove struct {
 	Act     MoveKind
 	Version string
 	Count   int
 	Steps   []CanaryStep
 	Spec    *Spec
-	// Until is a weight at which the next move starts immediately. It models an operator who reacts
-	// to a watch, even if the weight lasts for only one reconcile.
+	// Until is the canary weight at which the next move starts immediately. It models an operator
+	// who reacts to a watch event, even if the weight lasts for only one reconcile.
 	Until *int
 }
 
@@ -118,7 +119,7 @@ func (m *Machine) Apply(mv RolloutMove) {
 		m.controllerDown = true
 	case ActController:
 		rules := m.rules
-		if mv.Version != "" { // which may be "directory@release"
+		if mv.Version != "" { // the version may have the form "directory@release"
 			rules, _ = RulesFor(mv.Version[strings.LastIndex(mv.Version, "@")+1:])
 		}
 		m.ReplaceController(rules)

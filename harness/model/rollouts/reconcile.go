@@ -2,7 +2,7 @@ package rollouts
 
 import "fmt"
 
-// The reasons of events, as the controller sends them.
+// Reasons of the Kubernetes events that the Argo Rollouts controller emits.
 const (
 	EventCompleted    = "RolloutCompleted"
 	EventAborted      = "RolloutAborted"
@@ -45,7 +45,7 @@ type reconciler struct {
 	failed, retried bool
 }
 
-// notifyWatcher passes the current world to the Watch callback, if any.
+// notifyWatcher passes the current world to the OnStateChange callback, if any.
 func (p *reconciler) notifyWatcher() {
 	if p.m.watcher != nil {
 		if by := (decisionSource{p.decision.Branch, p.rule, p.held}); by != (decisionSource{}) {

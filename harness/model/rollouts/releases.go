@@ -8,7 +8,8 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-// Group is a range of releases that behave the same, apart from releaseLine.patches.
+// Group is a range of Argo Rollouts releases that behave the same, apart from the exceptions in
+// releaseLine.patches.
 type Group string
 
 // The release groups.
@@ -86,7 +87,8 @@ func (g Group) index() (i int) {
 	return i
 }
 
-// RulesForGroup returns the rules of a group; an unknown one gets the newest rules.
+// RulesForGroup returns the controller rules of a release group, or the newest rules if the group
+// is unknown.
 func RulesForGroup(group Group) (rules Rules) {
 	for _, l := range releaseLines[:group.index()+1] {
 		l.change(&rules)

@@ -21,8 +21,8 @@ func (r Rules) ApplyMinPods(spec Spec, count int) int {
 	return max(count, minimum)
 }
 
-// CurrentSetWeight is the last setWeight at or before the current step, the full weight
-// after the last step, and 0 when aborted.
+// CurrentSetWeight returns the value of the last setWeight step at or before the current step. It
+// returns the full weight after the last step, and 0 if the update is aborted.
 // utils/replicaset/canary.go:484 (v1.8.2)
 func (v View) CurrentSetWeight() int {
 	if v.Status.Abort {
@@ -34,7 +34,8 @@ func (v View) CurrentSetWeight() int {
 	return v.setWeightBefore(v.Status.Index + 1)
 }
 
-// setWeightBefore is the last setWeight in Steps[:end], 0 if none.
+// setWeightBefore returns the value of the last setWeight step before index end, or 0 if there is
+// none.
 func (v View) setWeightBefore(end int) int {
 	for i := end - 1; i >= 0; i-- {
 		if w := v.Spec.Steps[i].SetWeight; w != nil {
@@ -62,9 +63,9 @@ func (r Rules) DesiredCanaryWeight(v View) int {
 	return 0
 }
 
-// canaryScale is UseSetCanaryScale: the last setCanaryScale at or before the current
-// step, with traffic routing. On abort it counts only with abortScaleDownDelaySeconds: 0.
-// utils/replicaset/canary.go:505 (v1.8.2)
+// canaryScale returns the last setCanaryScale step at or before the current step, if the Rollout
+// has traffic routing (UseSetCanaryScale). After an abort, the step applies only with
+// abortScaleDownDelaySeconds: 0. utils/replicaset/canary.go:505 (v1.8.2)
 func (v View) canaryScale() *CanaryScale {
 	if _, never, _ := v.Spec.abortDelay(); v.Spec.basic() || v.Status.Abort && !never {
 		return nil
@@ -85,8 +86,8 @@ func (v View) canaryScale() *CanaryScale {
 	return nil
 }
 
-// replicasOrWeight is GetCanaryReplicasOrWeight: a fixed count, or the sizing weight.
-// utils/replicaset/canary.go:467 (v1.8.2)
+// replicasOrWeight returns either a fixed canary replica count or the weight that sizes the canary
+// (GetCanaryReplicasOrWeight). utils/replicaset/canary.go:467 (v1.8.2)
 func (r Rules) replicasOrWeight(v View) (*int, int) {
 	if v.Status.PromoteFull || v.Status.Stable == "" || v.Status.FullyPromoted() {
 		return nil, v.Spec.maxWeight()
@@ -125,7 +126,7 @@ func (r Rules) Counts(v View, weights *Weights) (canary, stable int) {
 	return r.ApplyMinPods(v.Spec, canary), r.ApplyMinPods(v.Spec, stable)
 }
 
-// counts calls Counts, or BasicCounts if there is no traffic routing.
+// counts calls DesiredReplicaCounts, or BasicCanaryReplicaCounts if there is no traffic routing.
 func (r Rules) counts(v View, weights *Weights) (canary, stable int) {
 	if v.Spec.basic() {
 		return r.BasicCounts(v)

@@ -2,15 +2,18 @@ package rollouts
 
 import "fmt"
 
-// RollbackOptions changes the script of RollbackWindow.
+// RollbackOptions varies the rollback from v2 to v1 that SimulateRollback runs.
 type RollbackOptions struct {
-	// OldStillUp re-applies v1 within its scale-down delay, with all its pods up.
+	// OldStillUp rolls back to v1 during its scale-down delay, while all its pods are still
+	// running.
 	OldStillUp bool
-	// AbortAtWeight aborts once, when the weight of v1 first reaches it.
+	// AbortAtWeight, if set, aborts the rollback once, when the canary weight of v1 first reaches
+	// this value.
 	AbortAtWeight *int
 	// PromoteFullBeforeFirst runs promote --full before the first pod of v1 is available.
 	PromoteFullBeforeFirst bool
-	// PromotePauses promotes indefinite pauses; without it the script ends there.
+	// PromotePauses promotes the Rollout at each indefinite pause. Otherwise the simulation ends at
+	// the first one.
 	PromotePauses bool
 	// StableAvailable is how many v2 pods stay available during the rollback; nil means all.
 	StableAvailable *int

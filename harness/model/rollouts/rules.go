@@ -1,7 +1,8 @@
 package rollouts
 
-// A SubsetGuard is what Istio's UpdateHash does when a ReplicaSet is not fully
-// available and the Rollout names no Services (routing by DestinationRule subsets).
+// A SubsetGuard is how the controller reacts to a ReplicaSet with unavailable pods when it updates
+// DestinationRule subsets (the Istio router's UpdateHash). It applies to Rollouts that name no
+// Services.
 type SubsetGuard string
 
 const (
@@ -27,41 +28,44 @@ type Rules struct {
 	// Group names the releases that these rules describe.
 	Group Group
 
-	// StableGuard withholds all routing while the stable ReplicaSet has fewer available
-	// pods than its share of the traffic needs (branch G).
+	// StableGuard is true if the controller skips all routing changes while the stable ReplicaSet
+	// has too few available pods for its share of the traffic (shown as "G" in traces).
 	// rollout/trafficrouting.go:266 (v1.8.2); absent in v1.7.2 and in v1.8.0.
 	StableGuard bool `rule:"stableGuard"`
 
-	// StableGuardOfMaxWeight makes StableGuard divide by maxTrafficWeight instead of 100.
-	// rollout/trafficrouting.go:149 (v1.9.2), :145 (v1.8.2)
+	// StableGuardOfMaxWeight is true if the check for enough stable pods divides the weight by
+	// maxTrafficWeight instead of 100. rollout/trafficrouting.go:149 (v1.9.2), :145 (v1.8.2)
 	StableGuardOfMaxWeight bool `rule:"stableGuard"`
 
-	// SubsetGuard is what happens to a DestinationRule while pods are missing (branch I).
+	// SubsetGuard is how the controller updates a DestinationRule while pods are unavailable (shown
+	// as "I" in traces).
 	SubsetGuard SubsetGuard `rule:"subsetGuard"`
 
-	// EarlyZeroWeight writes the weight before the subsets when the canary has no pods and
-	// traffic still goes to it (branch H2). rollout/trafficrouting.go:298 (v1.9.2)
+	// EarlyZeroWeight is true if the controller writes the weight before the DestinationRule
+	// subsets when the canary has no pods but still gets traffic. rollout/trafficrouting.go:298
+	// (v1.9.2)
 	EarlyZeroWeight bool `rule:"earlyZeroWeight"`
 
 	// MinPodsCappedToReplicas caps minPodsPerReplicaSet to spec.replicas.
 	// utils/replicaset/canary.go:367 (v1.10.1)
 	MinPodsCappedToReplicas bool `rule:"minPods"`
 
-	// AbortLadder walks the setWeight steps down on abort with dynamicStableScale, instead
-	// of following the stable pods one by one.
-	// utils/replicaset/canary.go:512, rollout/trafficrouting.go:360 (v1.9.2)
+	// AbortLadder is true if an abort with dynamicStableScale lowers the weight through the
+	// setWeight steps in reverse. Otherwise the weight follows the available stable pods one by
+	// one. utils/replicaset/canary.go:512, rollout/trafficrouting.go:360 (v1.9.2)
 	AbortLadder bool `rule:"abortLadder"`
 
 	// ProgressThreshold honours spec.strategy.canary.replicaProgressThreshold.
 	// utils/replicaset/canary.go:36 (v1.9.2)
 	ProgressThreshold bool `rule:"replicaProgressThreshold"`
 
-	// PromoteAtLeast promotes with available >= replicas; before, == replicas.
-	// rollout/sync.go:951 (v1.9.2), :945 (v1.8.2)
+	// PromoteAtLeast is true if promotion requires at least spec.replicas available pods. Older
+	// releases require exactly that number. rollout/sync.go:951 (v1.9.2), :945 (v1.8.2)
 	PromoteAtLeast bool `rule:"promoteAvailable"`
 
-	// AbortDelayAtLeast starts the abort scale-down delay with stable available >= replicas;
-	// before, == replicas. rollout/replicaset.go:201 (v1.10.1), :155 (v1.8.2)
+	// AbortDelayAtLeast is true if the abort scale-down delay starts once at least spec.replicas
+	// stable pods are available. Older releases require exactly that number.
+	// rollout/replicaset.go:201 (v1.10.1), :155 (v1.8.2)
 	AbortDelayAtLeast bool `rule:"abortScaleDownDelay"`
 
 	// SubsetReferenceKeepsPods keeps an old ReplicaSet that a DestinationRule subset still
@@ -82,8 +86,8 @@ type Rules struct {
 	// are not restored, because their step has completed. rollout/trafficrouting.go:225 (v1.8.2)
 	EmptyCanaryLosesHeader bool `rule:"removeManagedRoutes"`
 
-	// OnlyRouteNeedsNoName patches the weight of a VirtualService's only route also if it
-	// has a name that the Rollout does not list.
+	// OnlyRouteNeedsNoName is true if the controller sets the weight on a VirtualService's only
+	// route even if the Rollout does not list that route's name.
 	// rollout/trafficrouting/istio/istio.go:915 (v1.8.3)
 	OnlyRouteNeedsNoName bool `rule:"routeToPatch"`
 
@@ -116,7 +120,7 @@ type Rules struct {
 	// (v1.9.2)
 	AnalysisOutlivesPods bool `rule:"prePromotionAnalysis"`
 
-	// WindowSkipsAnalysis cancels all analysis while rolling back inside the window.
+	// WindowSkipsAnalysis is true if a rollback within rollbackWindow cancels all analysis.
 	// rollout/analysis.go:78 (v1.7.2); absent in v1.7.1.
 	WindowSkipsAnalysis bool `rule:"analysisInWindow"`
 }

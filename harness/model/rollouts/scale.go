@@ -188,8 +188,9 @@ func (p *reconciler) removeUnhealthy(others []ReplicaSet) bool {
 	return scaled
 }
 
-// otherSize is 0 for an intermediate version, and the present size during the
-// scale-down delay of a former stable one. rollout/replicaset.go:282 (v1.8.2)
+// otherSize returns the desired size of an old ReplicaSet. It is 0 for a version that was never
+// promoted. A former stable version keeps its size during its scale-down delay.
+// rollout/replicaset.go:282 (v1.8.2)
 func (p *reconciler) otherSize(v View, rs *ReplicaSet) int {
 	if !v.Status.FullyPromoted() && rs.Deadline == nil || v.Spec.DynamicStableScale {
 		return 0

@@ -7,10 +7,10 @@ type MoveResult struct {
 	Move RolloutMove
 	// Title is the title of the phase that the move belongs to.
 	Title string
-	// Row is the final state. Row.Pass is -1 if the controller did not settle, and Row.Err is set
-	// if every further reconcile fails.
+	// Row is the state after the controller's last reconcile. Its ReconcileNumber is -1 if the
+	// controller did not settle, and its Err is set if every further reconcile fails.
 	Row Row
-	// Rows is the length of the trace at this point.
+	// Rows is the number of trace rows recorded up to the end of this move.
 	Rows int
 	// HotLoop is true if the controller keeps writing without effect. See Trace.IsHotLooping.
 	HotLoop bool
@@ -24,7 +24,7 @@ type MoveResult struct {
 
 // Simulation is the model's result for a drill and its set-up.
 type Simulation struct {
-	// SetUp and Stops hold one result for each move of the set-up and of the drill.
+	// SetUp holds one result for each set-up move, and MoveResults one for each move of the drill.
 	SetUp, Stops []MoveResult
 	// Trace covers the drill, without the set-up.
 	Trace
@@ -41,7 +41,7 @@ type ScriptPhase struct {
 // FirstMove returns the move that starts the phase.
 func (l ScriptPhase) FirstMove() RolloutMove { return l.Stops[0].Move }
 
-// GroupByTitle splits stops wherever the title changes.
+// GroupByTitle splits move results into runs of consecutive results that have the same phase title.
 func GroupByTitle(stops []MoveResult) (out [][]MoveResult) {
 	for from, to := 0, 1; from < len(stops); to++ {
 		if to == len(stops) || stops[to].Title != stops[from].Title {

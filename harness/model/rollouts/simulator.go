@@ -177,9 +177,9 @@ func (p *Simulator) nextMove(version string, maximum int) (RolloutMove, bool) {
 	return RolloutMove{Act: ActElapse, Version: version, Count: seconds}, ends
 }
 
-// AdvanceSteps drives an update to its end, or until the given weight. Beyond ReadyOneByOne, it
-// completes analyses, promotes indefinite pauses if promote is set, and readies the stable pods
-// that dynamicStableScale adds back.
+// AdvanceSteps drives an update to its end, or until the canary reaches the weight until. It makes
+// pods ready one by one, completes analyses, and promotes indefinite pauses if promote is set. It
+// also readies the stable pods that dynamicStableScale adds back.
 func (p *Simulator) AdvanceSteps(version string, promote bool, until *int) {
 	for m, n := p.Machine, 0; n < movesMax && (until == nil || m.Weight() < *until); n++ {
 		mv, ok := p.nextMove(version, 0)

@@ -5,19 +5,19 @@ import (
 	"strings"
 )
 
-// Routing is how traffic finds the canary pods.
+// Routing selects how traffic is split between the canary and stable pods.
 type Routing string
 
 const (
-	// RoutingServices names a canary and a stable Service.
+	// RoutingServices routes traffic through a canary Service and a stable Service.
 	RoutingServices Routing = "services"
-	// RoutingSubsets names DestinationRule subsets and no Service.
+	// RoutingSubsets routes traffic through DestinationRule subsets, without separate Services.
 	RoutingSubsets Routing = "subsets"
 	// RoutingNone is the basic canary: pod counts determine the traffic split.
 	RoutingNone Routing = "none"
 )
 
-// A Pause is a pause step. Indefinite ones wait for a promote.
+// A Pause is a pause step of a canary. An indefinite pause lasts until the Rollout is promoted.
 type Pause struct {
 	Seconds    int
 	Indefinite bool
@@ -54,7 +54,7 @@ const (
 // SetWeight returns a setWeight step.
 func SetWeight(weight int) CanaryStep { return CanaryStep{SetWeight: &weight} }
 
-// PauseFor returns a pause of some seconds.
+// PauseFor returns a pause step that lasts the given number of seconds.
 func PauseFor(seconds int) CanaryStep { return CanaryStep{Pause: &Pause{Seconds: seconds}} }
 
 // PauseForever returns an indefinite pause.
@@ -119,7 +119,7 @@ type Threshold struct {
 	Value int
 }
 
-// A Spec is the part of a Rollout that decides weights and sizes.
+// A Spec holds the fields of a Rollout's spec that determine traffic weights and ReplicaSet sizes.
 type Spec struct {
 	Replicas int
 	// MinPods is minPodsPerReplicaSet; 0 means unset.
@@ -141,7 +141,7 @@ type Spec struct {
 	RoutesOmitted bool
 	// SecondService is true if the Rollout has a second, identical VirtualService.
 	SecondService bool
-	// PingPong lets the two Services change roles with each promotion.
+	// PingPong is true if the two Services swap their canary and stable roles at each promotion.
 	PingPong bool
 	// BlueGreen selects the blue-green strategy; nil means canary. If it is set, the canary fields
 	// are ignored.
@@ -158,9 +158,9 @@ type Spec struct {
 type BlueGreen struct {
 	// PreviewReplicas is previewReplicaCount, nil for unset.
 	PreviewReplicas *int
-	// Analysis is a prePromotionAnalysis.
+	// Analysis is true if the strategy has a prePromotionAnalysis.
 	Analysis bool
-	// Approval is autoPromotionEnabled: false.
+	// Approval is true if the strategy sets autoPromotionEnabled to false.
 	Approval bool
 	// AutoPromotionSeconds is how long an update waits before it is promoted by itself, 0
 	// for unset.

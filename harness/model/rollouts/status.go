@@ -21,11 +21,11 @@ type Status struct {
 	PausedAt        int     `json:"pausedAt,omitempty"`
 	HasWeights      bool    `json:"hasWeights,omitempty"`
 	Weights         Weights `json:"weights,omitzero"`
-	// Active and Preview are the selectors recorded in status.blueGreen.
+	// Active and PreviewSelector are the selectors recorded in status.blueGreen.
 	Active  string `json:"active,omitempty"`
 	Preview string `json:"preview,omitempty"`
-	// CheckPoint is status.blueGreen.scaleUpPreviewCheckPoint: the preview was approved
-	// and may have all of its pods.
+	// CheckPoint is status.blueGreen.scaleUpPreviewCheckPoint. It is true once the preview is
+	// approved and may scale to its full size.
 	CheckPoint bool     `json:"checkPoint,omitempty"`
 	Progress   Progress `json:"progress,omitzero"`
 	// Healthy is the value of the Healthy condition.
@@ -45,7 +45,7 @@ func (s Status) weights() *Weights {
 	return &w
 }
 
-// A ReplicaSet is one revision's pods. Size is spec.replicas, Created status.replicas.
+// A ReplicaSet holds the pod counts and annotations of one revision of a Rollout.
 type ReplicaSet struct {
 	Version   string `json:"version"`
 	BornAt    int    `json:"bornAt"` // creationTimestamp, whole seconds
@@ -55,10 +55,11 @@ type ReplicaSet struct {
 	Available int    `json:"available"`
 	// Deadline is the scale-down-deadline annotation, nil if there is none.
 	Deadline *int `json:"deadline,omitempty"`
-	// Desired is the desired-replicas annotation, spec.replicas when this ReplicaSet was
-	// last sized; nil if there is none.
+	// Desired is the desired-replicas annotation, or nil. It records the Rollout's spec.replicas
+	// when this ReplicaSet was last scaled.
 	Desired *int `json:"desired,omitempty"`
-	// Experiment marks a ReplicaSet of an experiment; the window does not count it.
+	// Experiment is true if an Experiment owns the ReplicaSet. rollbackWindow does not count such
+	// ReplicaSets.
 	Experiment bool `json:"experiment,omitempty"`
 }
 
@@ -116,7 +117,8 @@ func (m *Machine) phase() string {
 type View struct {
 	Spec   Spec
 	Status Status
-	// New and Stable are nil when there is no such ReplicaSet. They may be the same.
+	// New and StableReplicaSet are nil if the ReplicaSet does not exist. They may be the same
+	// ReplicaSet.
 	New, Stable *ReplicaSet
 	// Others holds the ReplicaSets that are neither new nor stable.
 	Others []ReplicaSet
@@ -125,7 +127,7 @@ type View struct {
 	Aborted bool
 }
 
-// step is GetCurrentCanaryStep: nil when there are no steps or none is left.
+// step returns the current canary step, or nil if there are no steps left (GetCurrentCanaryStep).
 // utils/replicaset/canary.go:452 (v1.8.2)
 func (v View) step() *CanaryStep {
 	if v.Status.Index < 0 || v.Status.Index >= len(v.Spec.Steps) {

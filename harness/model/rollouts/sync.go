@@ -51,8 +51,8 @@ func (p *reconciler) syncStatus() {
 		return
 	}
 	if step := v.step(); step != nil && p.stepDone(v, step) {
-		// Within rollbackWindow the index can reach n+1, because the step was read before the index
-		// moved.
+		// Within rollbackWindow the index can exceed the number of steps by one, because the step
+		// was read before the index moved.
 		s.Index++
 		p.endPause = true
 		p.m.world.Run = ""
@@ -125,8 +125,8 @@ func (p *reconciler) pauseDone(v View, pause *Pause) bool {
 	return v.Status.Paused && !pause.Indefinite && p.m.world.Now >= v.Status.PausedAt+pause.Seconds
 }
 
-// pause is reconcileCanaryPause: it begins the pause of a pause step.
-// rollout/canary.go:125 (v1.8.2)
+// pause starts the pause of the current pause step (reconcileCanaryPause). rollout/canary.go:125
+// (v1.8.2)
 func (p *reconciler) pause() {
 	v := p.view()
 	step := v.step()

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// Row is the state after one reconcile.
+// Row is the state of the simulated Rollout after one reconcile.
 type Row struct {
-	// Move is what triggered the reconcile: an external move, or OwnWrite.
+	// Move is what triggered the reconcile: an external move, or TriggerOwnWrite.
 	Move string
 	Pass int
 	At   int // seconds
@@ -16,8 +16,8 @@ type Row struct {
 	Weight int
 	// StatusWeight is the canary weight in status.canary.weights.
 	StatusWeight int
-	// SecondWeight is the canary weight of the second VirtualService. Header is true if the managed
-	// route of a setHeaderRoute step exists.
+	// SecondWeight is the canary weight of the second VirtualService. HasHeaderRoute is true if the
+	// managed route of a setHeaderRoute step exists.
 	SecondWeight int
 	Header       bool
 	// Size is each ReplicaSet's spec.replicas, by version.
@@ -26,8 +26,8 @@ type Row struct {
 	Replicas int
 	// WeightFirst is true if the weight was written before the subsets.
 	WeightFirst bool
-	// SizeAtWeight is Size at the moment the weight was written. A reconcile updates routing before
-	// it scales.
+	// SizeAtWeight holds each version's spec.replicas at the moment the weight was written. It can
+	// differ from SizeByVersion, because a reconcile updates routing before it scales.
 	SizeAtWeight map[string]int
 	Available    map[string]int
 	Index        int
@@ -40,20 +40,21 @@ type Row struct {
 	Analysing, Restarting bool
 	// Phase is status.phase.
 	Phase string
-	// CanaryService and StableService are the selectors, empty with subset routing.
+	// CanaryService and StableService are the versions that the two Services select. They are empty
+	// with subset routing.
 	CanaryService string
 	StableService string
 	Subsets       Subsets
-	// Active and Preview are the selectors of a blue-green Rollout.
+	// Active and PreviewSelector are the versions that the Services of a blue-green Rollout select.
 	Active, Preview string
-	// Branch is the Decision branch that chose DesiredWeight. It is empty if the reconcile only
-	// reset the status.
+	// Branch identifies the case of WeightDecision that chose DesiredWeight. It is empty if the
+	// reconcile only reset the status.
 	Branch        string
 	DesiredWeight int
 	Basis         Basis
 	// BlockedBy names the check that kept DesiredWeight from being written: "G" for
-	// Rules.StableGuard, "I" for Rules.SubsetGuard. With SubsetGuardSkip, "I" blocks only the
-	// DestinationRule.
+	// Rules.WaitsForStablePods, "I" for Rules.SubsetGuard. With SubsetGuardSkip, "I" blocks only
+	// the DestinationRule.
 	BlockedBy    string
 	BlockedBasis Basis
 	Events       []string
@@ -61,13 +62,13 @@ type Row struct {
 	Err string
 }
 
-// Trace lists the reconciles that follow the state in Start.
+// Trace holds the initial state of a simulated Rollout and its state after each reconcile.
 type Trace struct {
 	Rules Rules
 	Spec  Spec
 	Start Row
 	Rows  []Row
-	// Invalid is the reason why the script could not be set up. If it is set, there are no rows.
+	// Invalid explains why the simulation could not be set up. If it is set, the trace has no rows.
 	Invalid string
 }
 
@@ -125,7 +126,7 @@ func (t Trace) Completed() (reason string, ok bool) {
 	return reason, ok
 }
 
-// Final returns the last row, or Start if there are no rows.
+// Final returns the last row, or InitialRow if there are no rows.
 func (t Trace) Final() Row {
 	if len(t.Rows) == 0 {
 		return t.Start
@@ -133,7 +134,7 @@ func (t Trace) Final() Row {
 	return t.Rows[len(t.Rows)-1]
 }
 
-// Count is the number of events with that reason.
+// Count returns the number of events with the given reason.
 func (t Trace) Count(reason string) int {
 	n := 0
 	for _, r := range t.Rows {
@@ -221,5 +222,5 @@ func (t Trace) String() string {
 	return b.String()
 }
 
-// OwnWrite is the Row.Move of a reconcile triggered by the controller's own write.
+// OwnWrite is the Row.Trigger of a reconcile triggered by the controller's own write.
 const OwnWrite = "own write"

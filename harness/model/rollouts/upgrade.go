@@ -53,8 +53,8 @@ const (
 	Redeployed Effect = "redeployed"
 	// Reverted means that a new revision reuses an older ReplicaSet.
 	Reverted Effect = "reverted"
-	// Degraded means that the spec becomes invalid, so the Rollout is neither updated nor scaled.
-	// Recovered means that it becomes valid again.
+	// Degraded means that the new release rejects the spec, so the Rollout is neither updated nor
+	// scaled. EffectSpecValidAgain means that a rejected spec is accepted again.
 	Degraded  Effect = "degraded"
 	Recovered Effect = "recovered"
 )
@@ -62,18 +62,18 @@ const (
 // UpgradeOutcome is an Effect with its explanation.
 type UpgradeOutcome struct {
 	Effect Effect
-	// Why explains the effect in one sentence. It is empty for Untouched.
+	// Why explains the effect in one sentence. It is empty for EffectUntouched.
 	Why   string
 	Basis []Basis
 }
 
 // serialization describes how a release serializes the objects that it hashes.
 type serialization struct {
-	// nullTime: a template's metadata has a creationTimestamp that is null.
+	// nullTime is true if a pod template's metadata is serialized with a null creationTimestamp.
 	// k8s.io/apimachinery pkg/apis/meta/v1/types.go:188, v0.29.3 and v0.34.1
 	nullTime bool
-	// filled: an analysis step always has its analysisRunMetadata, and none has
-	// clusterScope: false. pkg/apis/rollouts/v1alpha1/types.go:751 (v1.8.3), :787 (v1.9.2)
+	// filled is true if an analysis step is always serialized with analysisRunMetadata and never
+	// with clusterScope: false. pkg/apis/rollouts/v1alpha1/types.go:751 (v1.8.3), :787 (v1.9.2)
 	filled bool
 }
 
@@ -95,7 +95,8 @@ type UpgradeHistory struct {
 	olderStable bool
 	// excludes is true if the ReplicaSet's injected anti-affinity names the stable hash.
 	excludes bool
-	// bare is true if the analysis steps are stored in the form that BareAnalysis describes.
+	// bare is true if the analysis steps are stored in the form that AnalysisStepOmitsDefaults
+	// describes.
 	bare bool
 }
 

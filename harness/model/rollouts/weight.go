@@ -14,7 +14,8 @@ package rollouts
 type Decision struct {
 	Branch        string
 	DesiredWeight int
-	// Panics is set where the controller divides by zero replicas.
+	// Panics is true if the real controller would panic here, for example by dividing by zero
+	// replicas.
 	Panics bool
 }
 
@@ -38,7 +39,7 @@ func (r Rules) decide(v View) Decision {
 		return Decision{Branch: "N"}
 	case !r.AtDesired(v, nil):
 		if v.Status.Index > len(v.Spec.Steps) {
-			return Decision{Branch: "F1", Panics: true} // index n+1, out of range
+			return Decision{Branch: "F1", Panics: true} // the step index is past the end of the steps
 		}
 		return Decision{Branch: "F1", DesiredWeight: v.setWeightBefore(v.Status.Index)}
 	case v.Status.Index != len(v.Spec.Steps):
@@ -47,8 +48,9 @@ func (r Rules) decide(v View) Decision {
 	return Decision{Branch: "F3", DesiredWeight: v.Spec.maxWeight()}
 }
 
-// promoteFullWeight freezes the weight at what was last written; only with
-// dynamicStableScale does it follow the pods. rollout/trafficrouting.go:233 (v1.8.2)
+// promoteFullWeight returns the canary weight during promote --full. It keeps the last written
+// weight, unless dynamicStableScale makes the weight follow the available pods.
+// rollout/trafficrouting.go:233 (v1.8.2)
 func promoteFullWeight(v View) Decision {
 	d := Decision{Branch: "E"}
 	if !v.Spec.DynamicStableScale {
@@ -127,8 +129,8 @@ func (r Rules) RequiredStablePods(spec Spec, want int) int {
 	return (spec.maxWeight() - want) * spec.Replicas / divisor
 }
 
-// stableReady reports whether enough stable pods are available (branch G). If not, the controller
-// skips routing without an error.
+// stableReady reports whether enough stable pods are available for the canary weight want. If not,
+// the controller skips routing without an error.
 func (r Rules) stableReady(v View, want int) bool {
 	if !r.StableGuard {
 		return true
@@ -143,7 +145,7 @@ func (r Rules) stableReady(v View, want int) bool {
 	return r.ProgressThreshold && r.thresholdMet(v.Spec, v.Stable, needs)
 }
 
-// SubsetDecision is whether a reconcile may update the DestinationRule (branch I).
+// SubsetDecision describes whether a reconcile may update the DestinationRule subsets.
 type SubsetDecision struct {
 	Write bool
 	// Blocking is the ReplicaSet whose unavailable pods block the update.

@@ -6,7 +6,7 @@ import "fmt"
 // Basis is the upstream file, line and tag that a rule is based on.
 type Basis struct {
 	Source string // path in the component's repository
-	Line   int    // 0 where the version has no such rule
+	Line   int    // 0 if the release does not have the rule
 	Tag    string
 	Note   string
 }
@@ -17,7 +17,8 @@ type Locations struct {
 	lines      []int
 }
 
-// NewLocations takes one line number per release. 0 means that the release does not have the rule.
+// NewLocations returns a rule's locations in file, given one line number per release. 0 means that
+// the release does not have the rule.
 func NewLocations(file, note string, lines ...int) Locations { return Locations{file, note, lines} }
 
 // At returns the Basis for the release with the given index and tag.

@@ -12,7 +12,7 @@ type Basis = sourceref.Basis
 // Rule identifies one piece of controller logic, independent of its line number in a release.
 type Rule string
 
-// The modelled rules.
+// The StatefulSet controller rules that the model implements.
 const (
 	RuleMissing        Rule = "missing"
 	RuleOrdered        Rule = "ordered"
@@ -43,8 +43,8 @@ const (
 )
 
 // ruleSources holds each rule's line number for every group, oldest first. For groups with
-// MaxUnavailableStatefulSet enabled, RuleUpdate and RuleBudget point into the feature's own update
-// function.
+// MaxUnavailableStatefulSet enabled, RuleUpdateHighestOrdinalFirst and RuleWaitWhileUnavailable
+// point into the feature's own update function.
 var ruleSources = map[Rule]sourceref.Locations{
 	RuleMissing: sourceref.NewLocations(controlGo, "a missing pod is made", 388, 388, 440, 441, 435, 439, 439),
 	RuleOrdered: sourceref.NewLocations(controlGo, "an ordered set stops at the first pod that is not available",

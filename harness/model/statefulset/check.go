@@ -28,15 +28,15 @@ type Checker struct {
 	now        snapshot
 	added      map[int][]Event // pod creations by ordinal
 	eventCount int
-	// frontier holds the oldest views that can explain the last action: for each version of the
-	// set, the oldest pod snapshot.
+	// frontier holds the oldest cache states that can explain the controller's last pod creation or
+	// deletion. For each version of the StatefulSet, it has the oldest matching pod snapshot.
 	frontier   []view
 	reconciles map[view]ReconcileResult
 }
 
 type view struct{ set, moment int }
 
-// NewChecker returns a checker of a set that has no pods yet.
+// NewChecker returns a Checker for a StatefulSet that has no pods yet.
 func NewChecker(rules Rules) *Checker {
 	now := snapshot{map[int]Pod{}, map[int]int{}}
 	return &Checker{
@@ -147,7 +147,8 @@ func (c *Checker) issues(v view, verb Verb, e Event) bool {
 	return false
 }
 
-// done reports whether an API call made after the snapshot then can have succeeded by now.
+// done reports whether an API call, made after the given pod snapshot was taken, can have succeeded
+// by now.
 func (c *Checker) done(a Action, then snapshot) bool {
 	since := c.added[a.Ordinal][then.made[a.Ordinal]:]
 	if a.Verb == Create {

@@ -6,8 +6,8 @@
 // pkg/controller/statefulset.
 //
 //	rules, known := statefulset.RulesFor("v1.37.2")
-//	trace, err := statefulset.Simulate(rules, statefulset.UpdateScript{Spec: spec, Stuck: []int{2}})
-//	trace.Deletions() // 4 3 2
+//	trace, err := statefulset.Simulate(rules, statefulset.UpdateScript{Spec: spec, NeverReadyOrdinals: []int{2}})
+//	trace.DeletedOrdinals() // 4 3 2
 //
 // Not modelled: the alpha Recreate strategy, volume claims, adoption of orphans, deletion of the
 // set, a lagging ControllerRevision cache, and that before v1.29.6 a reconcile that deletes a

@@ -9,10 +9,10 @@ type Envelope struct {
 	MaxUnavailable int
 	// Deletions lists the ordinals in deletion order, from the highest down to the partition.
 	Deletions []int
-	// CreationsOrdered is true if the creation order is deterministic too. It is false if a
-	// Parallel set has several pods down, because each is recreated as soon as its predecessor is
-	// gone. An OrderedReady set recreates them from the lowest ordinal, and deletes more only when
-	// all are ready.
+	// CreationsOrdered is true if replacement pods are always created in the same order. It is
+	// false if a Parallel StatefulSet has several pods down, because each is recreated as soon as
+	// the old pod is gone. An OrderedReady StatefulSet recreates them from the lowest ordinal, and
+	// deletes more only when all are ready.
 	CreationsOrdered bool
 }
 

@@ -19,14 +19,14 @@ const (
 	Gone        Kind = "gone"
 )
 
-// An Event is one change of the set or of one pod, in the order of resourceVersions.
-// minReadySeconds must be 0: a ready pod is available.
+// An Event is one change to the StatefulSet or to one of its pods. Events are ordered by
+// resourceVersion. The model assumes that minReadySeconds is 0, so a ready pod is available.
 type Event struct {
 	Kind    Kind
 	Ordinal int `json:",omitempty"`
-	// Revision is the pod's revision. Only Added events set it.
+	// Revision is the pod's revision. Only PodAdded events set it.
 	Revision string `json:",omitempty"`
-	// Set is the new state of the StatefulSet. Only SetChanged events set it.
+	// Set is the new state of the StatefulSet. Only StatefulSetChanged events set it.
 	Set *Set `json:",omitempty"`
 	// By names the client that created or deleted the pod, if it was not the controller.
 	By string `json:",omitempty"`
@@ -61,7 +61,8 @@ func (s snapshot) clone() snapshot {
 	return snapshot{maps.Clone(s.pods), maps.Clone(s.made)}
 }
 
-// apply changes a pod. An event that does not fit is a gap in the history.
+// apply updates the snapshot with a pod event. It returns an error if the event does not fit the
+// pod's state, which means that the history has a gap.
 func (s snapshot) apply(e Event) error {
 	pod, ok := s.pods[e.Ordinal]
 	if ok == (e.Kind == Added) {
@@ -91,7 +92,7 @@ func (s snapshot) apply(e Event) error {
 }
 
 // call returns the controller's API call that caused an event, if any. A pod that was never
-// scheduled disappears without a Terminating event.
+// scheduled disappears without a PodTerminating event.
 func (s snapshot) call(e Event) (Verb, bool) {
 	terminating := s.pods[e.Ordinal].Terminating
 	switch {

@@ -9,7 +9,7 @@ import (
 // Verb is what the controller does to a pod.
 type Verb string
 
-// The verbs.
+// The API calls that the controller makes on pods.
 const (
 	Create Verb = "create"
 	Delete Verb = "delete"
@@ -19,14 +19,16 @@ const (
 type Reason string
 
 const (
-	// WhyMissing fills an empty ordinal. stateful_set_control.go:439
+	// WhyMissing creates a pod for an ordinal that has none. stateful_set_control.go:439
 	WhyMissing Reason = "missing"
-	// WhyFailed replaces a pod whose phase is final. stateful_set_control.go:429
+	// WhyFailed deletes a pod that has failed or succeeded, so that it can be recreated.
+	// stateful_set_control.go:429
 	WhyFailed Reason = "failed"
-	// WhyScaleDown removes a pod out of range. stateful_set_control.go:537
+	// WhyScaleDown deletes a pod whose ordinal is outside the desired range.
+	// stateful_set_control.go:537
 	WhyScaleDown Reason = "scale down"
-	// WhyUpdate removes the highest pod of an old revision.
-	// stateful_set_control.go:752, :899, :919
+	// WhyUpdate deletes the old-revision pod with the highest ordinal. stateful_set_control.go:752,
+	// :899, :919
 	WhyUpdate Reason = "update"
 	// WhyBroken removes an unavailable pod of an old revision before the healthy ones.
 	// stateful_set_control.go:882
@@ -46,7 +48,7 @@ type Action struct {
 	Batch int
 }
 
-// String is "create 4 at v2" or "delete 4".
+// String formats the action, such as "create 4 at v2" or "delete 4".
 func (a Action) String() string {
 	if a.Verb == Create {
 		return fmt.Sprintf("create %d at %s", a.Ordinal, a.Revision)
@@ -59,7 +61,8 @@ type ReconcileResult struct {
 	Actions []Action
 	// WaitingFor describes what blocks further progress, if anything.
 	WaitingFor string
-	// Current and CurrentReplicas are the status fields that the reconcile writes.
+	// Current and CurrentReplicas are the values of status.currentRevision and
+	// status.currentReplicas that the reconcile writes.
 	Current         string
 	CurrentReplicas int
 }

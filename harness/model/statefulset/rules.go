@@ -45,14 +45,14 @@ type Rules struct {
 	OmitsNullTimestamp bool
 
 	// ComparesSemantically reuses the last revision if its template is equivalent but serialized
-	// differently. See Restarts. stateful_set_control.go:234 (v1.37.2), :233 (v1.34.2)
+	// differently. See RestartsPodsAfterUpgrade. stateful_set_control.go:234 (v1.37.2), :233
+	// (v1.34.2)
 	ComparesSemantically bool
 
-	// MaxUnavailable is the feature gate MaxUnavailableStatefulSet. Off, the API server
-	// drops the field and one pod at a time is updated.
-	// pkg/features/kube_features.go:1474 (v1.34.2, off), :1515 (v1.35.0, on),
-	// :1515 (v1.35.4, off), :1672 (v1.36.0, off), :1839 (v1.37.2, on);
-	// pkg/registry/apps/statefulset/strategy.go:121
+	// MaxUnavailable is true if the feature gate MaxUnavailableStatefulSet is enabled. Otherwise
+	// the API server drops the maxUnavailable field, and pods are updated one at a time.
+	// pkg/features/kube_features.go:1474 (v1.34.2, off), :1515 (v1.35.0, on), :1515 (v1.35.4, off),
+	// :1672 (v1.36.0, off), :1839 (v1.37.2, on); pkg/registry/apps/statefulset/strategy.go:121
 	MaxUnavailable bool
 
 	// UnavailableFirst lets a Parallel set replace old pods that are already unavailable,
@@ -61,14 +61,15 @@ type Rules struct {
 	// v1.36.0
 	UnavailableFirst bool
 
-	// CompletesAlways moves the current revision on when all pods are updated, whatever
-	// the strategy; before, only with RollingUpdate.
+	// CompletesAlways is true if status.currentRevision advances once all pods are updated, with
+	// any update strategy. Older releases advance it only with RollingUpdate.
 	// stateful_set_utils.go:645, :642 (v1.34.2)
 	CompletesAlways bool
 
-	// BudgetAbovePartition applies maxUnavailable to the pods from the partition up: a
-	// percentage is of replicas minus partition, and unavailable pods below do not count.
-	// stateful_set_control.go:887, :907 (v1.38.0-rc.0); not yet confirmed by a run.
+	// BudgetAbovePartition is true if maxUnavailable applies only to the pods at or above the
+	// partition. A percentage then refers to replicas minus partition, and unavailable pods below
+	// the partition do not count. stateful_set_control.go:887, :907 (v1.38.0-rc.0); not yet
+	// confirmed by a run.
 	BudgetAbovePartition bool
 
 	// ScalesDownFirst makes a Parallel set delete surplus pods before it creates missing ones.
@@ -76,7 +77,8 @@ type Rules struct {
 	ScalesDownFirst bool
 }
 
-// RulesForGroup returns the rules of a group; an unknown one gets the newest rules.
+// RulesForGroup returns the controller rules of a release group, or the newest rules if the group
+// is unknown.
 func RulesForGroup(group Group) Rules {
 	rules := Rules{Group: group}
 	if group == Group129 {
@@ -109,8 +111,9 @@ func RulesFor(version string) (rules Rules, known bool) {
 	return RulesForGroup(Groups()[group]), known
 }
 
-// Restarts reports whether a controller with these rules restarts the pods of an unchanged
-// StatefulSet whose revision was stored by a controller with the rules written (kubernetes#134773).
+// Restarts reports whether upgrading to a controller with these rules restarts the pods of an
+// unchanged StatefulSet (kubernetes#134773). written holds the rules of the controller that stored
+// its revision.
 func (r Rules) Restarts(written Rules) bool {
 	return !r.ComparesSemantically && r.OmitsNullTimestamp != written.OmitsNullTimestamp
 }

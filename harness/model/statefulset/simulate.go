@@ -9,7 +9,7 @@ import (
 // new pods become ready in creation order, and the set settles after each move.
 type UpdateScript struct {
 	Spec Spec
-	// Stuck are ordinals whose pods at v2 never become ready.
+	// Stuck lists the ordinals whose updated (v2) pods never become ready.
 	Stuck []int
 	Then  []SetMove
 }

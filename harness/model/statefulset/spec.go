@@ -6,20 +6,21 @@ import "reckon.dev/reckon/harness/model/intorpercent"
 type Policy string
 
 const (
-	// OrderedReady makes one pod at a time and waits for it; the default.
+	// OrderedReady creates one pod at a time and waits until it is ready. It is the default.
 	OrderedReady Policy = "OrderedReady"
 	// Parallel creates and deletes pods concurrently. Updates also do not wait for lower ordinals
 	// to be available.
 	Parallel Policy = "Parallel"
 )
 
-// A Spec is the part of a StatefulSet that decides which pods there are.
+// A Spec holds the fields of a StatefulSet's spec that determine which pods exist.
 type Spec struct {
 	Replicas int
 	// Start is spec.ordinals.start, the first ordinal.
 	Start  int    `json:",omitempty"`
 	Policy Policy `json:",omitempty"`
-	// OnDelete is updateStrategy.type OnDelete: nothing is deleted for an update.
+	// OnDelete is true if updateStrategy.type is OnDelete, so that the controller deletes no pods
+	// for an update.
 	OnDelete bool `json:",omitempty"`
 	// Bare is true for "type: RollingUpdate" without a rollingUpdate block. The API server defaults
 	// the block only if the type is missing too. Without it, status.currentReplicas acts as the
@@ -63,8 +64,8 @@ func (r Rules) budgetStart(s Spec) int {
 	return 0
 }
 
-// A Set is the StatefulSet: its spec, its template, and the two fields of its status that
-// the controller reads back.
+// A Set models a StatefulSet: its spec, its template revision, and the two status fields that the
+// controller reads.
 type Set struct {
 	Spec Spec
 	// Template is the revision of the pod template, which becomes status.updateRevision.
@@ -72,11 +73,12 @@ type Set struct {
 	Template string
 	// Current is status.currentRevision. It is empty before the first reconcile.
 	Current string `json:",omitempty"`
-	// CurrentReplicas is status.currentReplicas; only a Bare spec reads it.
+	// CurrentReplicas is status.currentReplicas. It matters only if the update strategy has no
+	// rollingUpdate block (Spec.Bare).
 	CurrentReplicas int `json:",omitempty"`
 }
 
-// current is the revision below the partition. stateful_set_control.go:327
+// current returns the revision that pods below the partition run. stateful_set_control.go:327
 func (s Set) current() string {
 	if s.Current == "" {
 		return s.Template
@@ -84,9 +86,9 @@ func (s Set) current() string {
 	return s.Current
 }
 
-// RevisionFor returns the revision at which a missing pod is created: the current revision below
-// the partition, whatever the pod ran before, and otherwise the template's. An OnDelete set has no
-// partition. stateful_set_utils.go:535
+// RevisionFor returns the revision at which the controller creates a missing pod. Below the
+// partition, that is the current revision, whatever the pod ran before. Otherwise it is the
+// template's revision. An OnDelete StatefulSet has no partition. stateful_set_utils.go:535
 func (s Set) RevisionFor(ordinal int) string {
 	index := ordinal - s.Spec.Start
 	switch {
@@ -100,7 +102,7 @@ func (s Set) RevisionFor(ordinal int) string {
 	return s.Template
 }
 
-// A Pod is what the controller knows of a pod that exists.
+// A Pod holds the state of an existing pod as the controller sees it.
 type Pod struct {
 	Revision string
 	// Ready means running and ready. Available means ready for minReadySeconds.
@@ -108,7 +110,7 @@ type Pod struct {
 	Available bool
 	// Terminating is true if the pod has a deletionTimestamp.
 	Terminating bool
-	// Failed is a pod whose phase is Failed or Succeeded.
+	// Failed is true if the pod's phase is Failed or Succeeded.
 	Failed bool
 }
 

@@ -2,7 +2,7 @@ package statefulset
 
 import "fmt"
 
-// A Phase is the time between two changes of a set's spec or template.
+// A Phase summarizes the period between two changes to a StatefulSet's spec or template.
 type Phase struct {
 	Set Set
 	// Deletions lists the ordinals that the controller deleted, in order. The first deletion may
@@ -74,7 +74,7 @@ func (p Phase) Violations(rules Rules) []string {
 	var out []string
 	own := p.Deletions
 	if len(own) > 0 {
-		own = own[1:] // see Deletions
+		own = own[1:] // the first deletion may have been in flight when the StatefulSet changed
 	}
 	for _, ordinal := range own {
 		for _, below := range p.BelowPartition {

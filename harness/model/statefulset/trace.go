@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// A Row is one event with the pods after it.
+// A Row holds one event and the state of all pods after it.
 type Row struct {
 	Event Event
 	// Why is the controller's reason, if the controller caused the event.
@@ -15,7 +15,7 @@ type Row struct {
 	Pods map[int]Pod
 }
 
-// A Trace is the events since its Start.
+// A Trace holds the initial pods of a simulated StatefulSet and the events that followed.
 type Trace struct {
 	Rules Rules
 	Start Row
@@ -28,10 +28,10 @@ type Trace struct {
 
 func (t Trace) all() []Row { return append([]Row{t.Start}, t.Rows...) }
 
-// Final is the last row, or the start when nothing happened.
+// Final returns the last row, or the initial row if nothing happened.
 func (t Trace) Final() Row { return t.all()[len(t.Rows)] }
 
-// Deletions are the ordinals that the controller deleted, in order.
+// Deletions returns the ordinals of the pods that the controller deleted, in order.
 func (t Trace) Deletions() []int {
 	return t.ordinals(func(r Row) bool { return r.Why != "" && r.Event.Kind == Terminating })
 }
@@ -51,7 +51,7 @@ func (t Trace) ordinals(match func(Row) bool) []int {
 	return out
 }
 
-// RevisionSequence is the revisions of the pods at an ordinal, one for each pod.
+// RevisionSequence returns the revision of each successive pod at the given ordinal.
 func (t Trace) RevisionSequence(ordinal int) []string {
 	var out []string
 	if pod, ok := t.Start.Pods[ordinal]; ok {

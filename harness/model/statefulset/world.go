@@ -7,10 +7,10 @@ import (
 )
 
 // World simulates a StatefulSet, its pods and a controller without cache lag. Pods change state
-// only through ApplyPodEvent or Settle.
+// only through ApplyPodEvent or RunUntilStable.
 type World struct {
 	rules   Rules
-	written Rules // of the controller that wrote the template's revision
+	written Rules // rules of the controller that stored the template's revision
 	set     Set
 	now     snapshot
 	order   []int // pod ordinals, oldest pod first
@@ -18,7 +18,8 @@ type World struct {
 	trace   Trace
 }
 
-// NewWorld returns a set without pods at revision template.
+// NewWorld returns a simulated StatefulSet that has no pods yet. template is the revision of its
+// pod template.
 func NewWorld(rules Rules, spec Spec, template string) *World {
 	w := &World{rules: rules, written: rules, now: snapshot{map[int]Pod{}, map[int]int{}}}
 	w.setTo(Set{Spec: spec, Template: template})
@@ -39,7 +40,7 @@ func (w *World) ResetTrace() {
 	w.trace = Trace{Rules: w.rules, Start: w.row(w.history[len(w.history)-1], "")}
 }
 
-// Trace is what happened since the last ResetTrace.
+// Trace returns the events since the last ResetTrace.
 func (w *World) Trace() Trace {
 	t := w.trace
 	t.Rows = slices.Clone(t.Rows)
@@ -67,7 +68,7 @@ func (w *World) applyEvent(e Event, why Reason) error {
 	return nil
 }
 
-// setTo changes the set. A change of status.currentReplicas alone is not worth a row.
+// setTo replaces the StatefulSet. It adds no trace row if only status.currentReplicas changed.
 func (w *World) setTo(set Set) {
 	e := Event{Kind: SetChanged, Set: &set}
 	if !sameGoal(w.set, set) || w.set.Current != set.Current {
@@ -101,8 +102,8 @@ func (w *World) Upgrade(rules Rules) {
 	}
 }
 
-// ApplyPodEvent changes a pod's state to Ready, Unready, Failed, Terminating (a manual delete) or
-// Gone.
+// ApplyPodEvent changes a pod's state to PodReady, PodUnready, PodFailed, PodTerminating (a manual
+// delete) or PodGone.
 func (w *World) ApplyPodEvent(kind Kind, ordinal int) error {
 	e := Event{Kind: kind, Ordinal: ordinal}
 	if kind == Terminating {

@@ -14,7 +14,7 @@ import (
 
 // ObjectState is one recorded version of an object. Callers must not modify its body.
 type ObjectState struct {
-	// At is the receipt time since the base.
+	// At is when the recorder received this version, as an offset from the start of the recording.
 	At time.Duration
 	recording.Object
 }

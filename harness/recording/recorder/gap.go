@@ -23,7 +23,7 @@ type gap struct {
 	reason                string
 }
 
-// markLossy notes that changes during the gap can no longer be retrieved.
+// markLossy notes that the changes made while the watch was interrupted can no longer be retrieved.
 func (g *gap) markLossy() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -79,7 +79,8 @@ func (w *watch) closeGap(ctx context.Context) {
 	}
 }
 
-// endGap closes a gap that is still open when the recorder stops, and marks it lossy.
+// endGap closes a watch gap that is still open when the recorder stops, and notes that changes may
+// have been lost.
 func (w *watch) endGap() {
 	w.gap.markLossy()
 	w.writeGap("; it was still open when the recorder stopped")

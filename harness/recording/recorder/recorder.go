@@ -1,12 +1,9 @@
 // Package recorder writes the recording of a run. It lists and watches API resources, samples
-// metrics and logs the script's actions, all on one monotonic clock and in order of receipt.
-//
-// It has its own watch loop because client-go's RetryWatcher hides interruptions and bookmarks, and
+// metrics and logs the script's actions, all on one monotonic clock and in order of receipt. It has
+// its own watch loop because client-go's RetryWatcher hides interruptions and bookmarks, and
 // silently retries forever when a resumed watch gets a 410. Here every interruption becomes a gap
-// record.
-//
-// Scripts wait on the recorded stream (see Recorder.Wait), so they can inject a fault at an event
-// instead of at a fixed time.
+// record. Scripts wait on the recorded stream (see Recorder.WaitForObject), so they can inject a
+// fault at an event instead of at a fixed time.
 package recorder
 
 import (
@@ -49,7 +46,8 @@ type Config struct {
 	Samplers  []Sampler
 	// Clock timestamps records and drives samplers. nil means the real clock.
 	Clock clock.WithTicker
-	// Base is t = 0. It equals the header's Base and must include a monotonic clock reading.
+	// Base is the start time of the recording. It must equal the start time in the recording's
+	// header and include a monotonic clock reading.
 	Base time.Time
 	// StartTimeout bounds Start; 0 means 30 s.
 	StartTimeout time.Duration
@@ -193,17 +191,17 @@ func (r *Recorder) Err() error {
 	return r.err
 }
 
-// Now returns the current time as an offset from Config.Base.
+// Now returns the current time as an offset from Config.StartTime.
 func (r *Recorder) Now() time.Duration { return r.now() }
 
 func (r *Recorder) now() time.Duration { return r.clock.Now().Sub(r.cfg.Base) }
 
-// StepBegin records the start of a script step.
+// StepBegin records the start of a scenario step.
 func (r *Recorder) StepBegin(name string) {
 	r.emit(recording.Record{Step: &recording.StepEvent{Name: name, Phase: "begin"}})
 }
 
-// StepEnd records the end of a script step and how it ended.
+// StepEnd records the end of a scenario step and its error, if any.
 func (r *Recorder) StepEnd(name string, err error) {
 	step := &recording.StepEvent{Name: name, Phase: "end"}
 	if err != nil {
@@ -226,7 +224,8 @@ func (r *Recorder) RecordFault(what, detail string) {
 // LogLine returns a function that records lines of the component's log, truncated to 64 KiB.
 func (r *Recorder) LogLine(component string) func(line string) { return r.LogLineOf(component, 0) }
 
-// LogLineOf is LogLine for one of a component's processes, see recording.Log.
+// LogLineOf returns a function that records the log lines of one of a component's processes.
+// Processes are numbered as in recording.Log.
 func (r *Recorder) LogLineOf(component string, process int) func(line string) {
 	return func(line string) {
 		if len(line) > maxLogLine {

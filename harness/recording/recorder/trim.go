@@ -33,7 +33,7 @@ type trimRule struct {
 
 const lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 
-// The rules are never modified.
+// These trim rules are shared and never modified.
 var (
 	objectRule = drop(memberRules{
 		"metadata": drop(memberRules{"managedFields": nil, "annotations": drop(memberRules{lastApplied: nil})}),

@@ -90,7 +90,7 @@ type Replica struct {
 	Name string
 	// Ready lists the intervals in which the replica was Ready.
 	Ready []Interval
-	// Gone is when the replica terminated. How is the method used to remove it.
+	// Gone is when the replica terminated. RemovalMethod is the method used to remove it.
 	Gone time.Duration
 	How  string
 	gone bool

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// decoder is a faster equivalent of json.Unmarshal for View; json.Unmarshal would dominate
-// evaluation time. It skips the members that View has no field for and interns plain strings. The
-// input must be valid JSON, which recording.Reader guarantees.
+// decoder is a faster equivalent of json.Unmarshal for ObjectView; json.Unmarshal would dominate
+// evaluation time. It skips the members that ObjectView has no field for and interns plain strings.
+// The input must be valid JSON, which recording.Reader guarantees.
 type decoder struct {
 	text     []byte
 	at       int
@@ -33,7 +33,7 @@ func (d *decoder) decode(text []byte, into *View) error {
 	return json.Unmarshal(text, into)
 }
 
-// viewFields maps each struct type in a View to its field indexes by lowercase JSON name.
+// viewFields maps each struct type in a ObjectView to its field indexes by lowercase JSON name.
 var viewFields = fieldsOf(reflect.TypeFor[View](), map[reflect.Type]map[string]int{})
 
 func fieldsOf(t reflect.Type, known map[reflect.Type]map[string]int) map[reflect.Type]map[string]int {
@@ -84,7 +84,7 @@ func (d *decoder) value(v reflect.Value) error {
 	return nil
 }
 
-// labels reads a map[string]string, which is the one kind of map in a View.
+// labels reads a map[string]string, which is the one kind of map in a ObjectView.
 func (d *decoder) labels(v reflect.Value) error {
 	labels := map[string]string{}
 	v.Set(reflect.ValueOf(labels))

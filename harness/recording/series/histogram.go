@@ -7,7 +7,7 @@ import (
 )
 
 // Histogram merges latency histograms by adding their buckets. This is lossless because all use the
-// buckets of recording.BucketOf.
+// buckets of recording.BucketLowerBound.
 type Histogram struct {
 	counts []int64 // by recording.BucketIndex
 	n      int64
@@ -23,7 +23,7 @@ func (h *Histogram) Add(us, n int64) {
 	h.n += n
 }
 
-// N returns the total count.
+// N returns the number of latencies in the histogram.
 func (h *Histogram) N() int64 { return h.n }
 
 // Buckets returns the non-empty buckets in ascending order.
@@ -38,8 +38,8 @@ func (h *Histogram) Buckets() []recording.Bucket {
 	return out
 }
 
-// Quantile is the bucket that contains a quantile. The true value is in [US, US+Width)
-// microseconds.
+// Quantile is the bucket that contains a quantile. The true value is in [LowMicroseconds,
+// LowMicroseconds+WidthMicroseconds) microseconds.
 type Quantile struct{ US, Width int64 }
 
 // Quantile returns the bucket of the q-quantile, for q from 0 to 1 (the maximum). It returns false

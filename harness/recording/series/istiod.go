@@ -4,8 +4,8 @@ import "time"
 
 // Names of the series that MeshDefinitions defines.
 const (
-	// ProxiesName counts all proxies, ConnectedName the connected ones, and WithoutControlPlaneName
-	// those with no working connection.
+	// ProxiesName counts all proxies, ConnectedProxiesSeries the connected ones, and
+	// WithoutControlPlaneName those with no working connection.
 	ProxiesName             = "proxies"
 	ConnectedName           = "proxies.connected"
 	WithoutControlPlaneName = "proxies.without"
@@ -18,7 +18,7 @@ const (
 	CoVName         = "connections.cov"
 	MaxOverMeanName = "connections.max-mean"
 	// ConnectRateName, RejectRateName and GoAwayRateName count events in a sliding one-second
-	// window. ConnectsName counts them per whole second.
+	// window. ConnectsPerSecondSeries counts them per whole second.
 	ConnectRateName = "connects.rate"
 	ConnectsName    = "connects"
 	RejectRateName  = "rejects.rate"

@@ -13,8 +13,8 @@ import (
 // each event time at which the value changes.
 type FromMesh struct {
 	Value MeshValue
-	// Over is the length of the sliding window that MeshState.Last covers. 0 covers all events so
-	// far.
+	// Over is the length of the sliding window that MeshState.EventsInWindow covers. 0 covers all
+	// events so far.
 	Over time.Duration
 	// Every replaces the sliding window with fixed intervals of this length from t = 0. The series
 	// is evaluated at the end of each, and Last covers that interval.
@@ -27,7 +27,7 @@ type MeshValue func(*MeshState) (value float64, ok bool)
 
 // MeshState is the state of the proxies and istiod replicas at one instant.
 type MeshState struct {
-	// Proxies is the number of proxies, and Open the number that are connected.
+	// Proxies is the number of proxies, and ConnectedProxies the number that are connected.
 	Proxies, Open int
 	// Last counts the events in the series' window.
 	Last ConnectionCounts

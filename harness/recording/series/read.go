@@ -16,8 +16,8 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// Definition specifies how to compute one series from a recording. Exactly one of Object, Each,
-// Sum, Log, Call, Sample, Traffic, Mesh and Derive must be set.
+// Definition specifies how to compute one series from a recording. Exactly one of Object,
+// PerObject, Sum, Log, Call, Sample, Traffic, Mesh and Derive must be set.
 type Definition struct {
 	Name string
 	Unit string
@@ -37,7 +37,7 @@ type Definition struct {
 }
 
 // FromObject defines a state series over the objects of one resource. Value returns false to ignore
-// an object. Deleted is the value after the object is deleted; nil keeps the last value.
+// an object. ValueWhenDeleted is the value after the object is deleted; nil keeps the last value.
 type FromObject struct {
 	Resource  string
 	Namespace string
@@ -87,9 +87,9 @@ type FromCall struct {
 	IsState  bool
 }
 
-// FromSample defines a state series over the samples of one metric. Resource, such as
-// recording.DeliveredResource, links the series to that resource's gaps, so that claims do not rely
-// on missing data. Without it the series has no gaps.
+// FromSample defines a state series over the samples of one metric. GapResource, such as
+// recording.XDSStreamGapResource, links the series to that resource's gaps, so that claims do not
+// rely on missing data. Without it the series has no gaps.
 type FromSample struct {
 	Series   string
 	Labels   map[string]string
@@ -128,8 +128,8 @@ func Read(r *recording.Reader, defs []Definition) (*Set, error) {
 	return b.finish()
 }
 
-// ErrDefinition is returned for invalid or inconsistent definitions. Like ErrUnknown, it indicates
-// a programming error.
+// ErrDefinition is returned for invalid or inconsistent definitions. Like ErrUnknownSeries, it
+// indicates a programming error.
 var ErrDefinition = errors.New("bad series definition")
 
 func checkDefinitions(defs []Definition) error {
@@ -173,7 +173,7 @@ type builder struct {
 	byCall      map[string][]int
 	bySample    map[string][]int
 	series      []*Series
-	// refs holds each series' Point.Ref for points that do not come from objects.
+	// refs holds each series' Point.SourceRef for points that do not come from objects.
 	refs []string
 	sums map[int]*sum
 	// each holds the per-object series, by definition index and then by namespace/name.

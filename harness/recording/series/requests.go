@@ -19,16 +19,16 @@ func SucceededName(client, version string) string { return client + ".answered."
 func DueName(client string) string { return client + ".due" }
 
 // FailedName returns the name of the series that counts all failed requests, excluding
-// recording.ClientRace.
+// recording.CauseClientRace.
 func FailedName(client string) string { return client + ".failed" }
 
 // FailedShareName returns the name of the series for the percentage of scheduled requests that
-// failed in a sliding one-second window, excluding recording.ClientRace. It is an exact count with
-// a resolution of one request.
+// failed in a sliding one-second window, excluding recording.CauseClientRace. It is an exact count
+// with a resolution of one request.
 func FailedShareName(client string) string { return client + ".failed-share" }
 
-// OnTimeName returns the variant of FailedShareName or P99Name that covers only intervals sent on
-// schedule. Guard limits apply to this variant.
+// OnTimeName returns the variant of FailedShareName or P99LatencySeriesName that covers only
+// intervals sent on schedule. Guard limits apply to this variant.
 func OnTimeName(name string) string { return name + ".punctual" }
 
 // FailureRateName returns the name of the series for failures per second with one cause, in a
@@ -37,8 +37,8 @@ func FailureRateName(client string, cause recording.Cause) string {
 	return client + ".failures." + string(cause)
 }
 
-// MedianName and P99Name return the names of the latency quantile series, in milliseconds over a
-// sliding one-second window. The true values are up to 1/128 higher.
+// MedianName and P99LatencySeriesName return the names of the latency quantile series, in
+// milliseconds over a sliding one-second window. The true values are up to 1/128 higher.
 func MedianName(client string) string { return client + ".p50" }
 func P99Name(client string) string    { return client + ".p99" }
 

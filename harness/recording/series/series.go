@@ -43,7 +43,7 @@ func (v Value) String() string {
 	return fmt.Sprintf("%.6g", v.Num)
 }
 
-// Point is a change of a series: from T on, its value is Value.
+// Point is one change of a series: a time and the value that applies from then on.
 type Point struct {
 	T     time.Duration
 	RV    uint64 // 0 when the source has no resourceVersion
@@ -72,8 +72,8 @@ type Series struct {
 	// and samples.
 	Resources []string
 	Points    []Point
-	// Composed is true if the series combines several objects. After a lossy gap it may show states
-	// that never existed.
+	// Composed is true if the series combines values from several objects. If a watch interruption
+	// lost events, such a series may show combinations that never existed.
 	Composed bool
 	// stored is true if every point has a resourceVersion. It is false for series derived partly
 	// from samples.
@@ -84,7 +84,7 @@ type Series struct {
 // resourceVersion.
 func (s *Series) Stored() bool { return s.stored }
 
-// ScriptStep is one recorded step of the scenario's script.
+// ScriptStep holds the recorded start, end and error of one step of a scenario.
 type ScriptStep struct {
 	Name       string
 	Begin, End time.Duration
@@ -161,7 +161,7 @@ type Set struct {
 	Facts int64
 }
 
-// Get returns the named series, ErrUnknown when nothing defines it.
+// Get returns the named series, ErrUnknownSeries when nothing defines it.
 func (s *Set) Get(name string) (*Series, error) {
 	if got, ok := s.byName[name]; ok {
 		return got, nil
@@ -195,8 +195,8 @@ func (s *Set) WithPrefix(prefix string) []*Series {
 // Names lists the series in the order of their definitions.
 func (s *Set) Names() []string { return s.names }
 
-// Window is a time range from the start of script step From to the end of step To. An empty name
-// means the start or end of the recording.
+// Window is a time range from the start of one scenario step to the end of another. An empty step
+// name means the start or end of the recording.
 type Window struct {
 	From string `json:"from,omitempty"`
 	To   string `json:"to,omitempty"`
@@ -228,7 +228,8 @@ func (s *Set) Resolve(w Window) (Interval, bool) {
 	return out, ok && out.From <= out.To
 }
 
-// Step returns the first step of that name, nil if the script did not reach it.
+// Step returns the first recorded scenario step with the given name, or nil if the run did not
+// reach it.
 func (s *Set) Step(name string) *ScriptStep {
 	for i := range s.Steps {
 		if s.Steps[i].Name == name {
@@ -270,7 +271,8 @@ func (s *Set) LateIn(sampler string, in Interval) []Lateness {
 	return out
 }
 
-// At returns the last point received up to t; ok is false before the first.
+// At returns the last point received at or before the given time. It returns false if there is
+// none.
 func (s *Series) At(t time.Duration) (Point, bool) {
 	var last Point
 	found := false
@@ -325,7 +327,7 @@ func (s *Series) SampleEvery(in Interval, every time.Duration) []Point {
 	return out
 }
 
-// JointState holds the values of several series from T to Until.
+// JointState holds the values of several series during a period in which none of them changes.
 type JointState struct {
 	T, Until time.Duration
 	RV       uint64

@@ -11,11 +11,11 @@ import (
 
 // Tally aggregates the request results of several intervals.
 type Tally struct {
-	// Bins is the number of intervals, Span their length.
+	// Bins is the number of aggregated request intervals, and Duration is their total length.
 	Bins int
 	Span time.Duration
 	Due  int64
-	// Versions and Pods count successful responses.
+	// Versions and SuccessesByPod count successful responses.
 	Versions map[string]int64
 	Pods     map[Pod]int64
 	Failures map[FailureKind]int64
@@ -89,7 +89,7 @@ func (t *Tally) Succeeded(versions ...string) int64 {
 }
 
 // Failed returns the number of failures with the given causes. Without arguments it counts all
-// except recording.ClientRace.
+// except recording.CauseClientRace.
 func (t *Tally) Failed(causes ...recording.Cause) int64 {
 	return t.FailedWhere(func(f FailureKind) bool {
 		if len(causes) == 0 {

@@ -11,8 +11,8 @@ import (
 )
 
 // FromTraffic defines a state series over a load client's results, with a point at the end of each
-// interval. Over is the period that a point covers: 0 for that interval alone, Cumulative for
-// everything so far, or the length of a sliding window. A window that is not yet full or has
+// interval. SlidingWindow is the period that a point covers: 0 for that interval alone, Cumulative
+// for everything so far, or the length of a sliding window. A window that is not yet full or has
 // missing intervals yields no point.
 type FromTraffic struct {
 	// Client is the client's name in the recording: "grpc" or "http".
@@ -24,7 +24,7 @@ type FromTraffic struct {
 	OnTimeOnly bool
 }
 
-// Cumulative is the FromTraffic.Over that covers everything since the client started.
+// Cumulative is the FromTraffic.SlidingWindow that covers everything since the client started.
 const Cumulative = time.Duration(-1)
 
 // TrafficValue computes a value from aggregated requests. ok is false if the value is undefined,
@@ -42,7 +42,7 @@ func CountSucceeded(versions ...string) TrafficValue {
 }
 
 // CountFailed counts the failures with the given causes. Without arguments it counts all except
-// recording.ClientRace, which is not the fault of the system under test.
+// recording.CauseClientRace, which is not the fault of the system under test.
 func CountFailed(causes ...recording.Cause) TrafficValue {
 	return func(t *Tally) (float64, bool) { return float64(t.Failed(causes...)), true }
 }
@@ -115,7 +115,7 @@ func ShareDefinitions(name, client, version string, over time.Duration, level fl
 // Bin holds a load client's request results for one interval.
 type Bin struct {
 	recording.Traffic
-	// T is when it was received.
+	// T is when the recorder received the bin.
 	T time.Duration
 }
 
@@ -135,7 +135,7 @@ func IsOnTime(bins []Bin, i int) bool {
 	return bins[i].Late() <= MaxSendDelay && (i == 0 || bins[i-1].Late() <= MaxSendDelay)
 }
 
-// Ref returns a description of the bin for Point.Ref.
+// Ref returns a description of the bin for Point.SourceRef.
 func (b *Bin) Ref() string { return fmt.Sprintf("requests of %s, interval %d", b.Client, b.Seq) }
 
 // IsConsistent reports whether the bin has a positive length and a result for every scheduled

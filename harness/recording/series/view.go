@@ -20,17 +20,17 @@ type View struct {
 		Finalizers      []string `json:"finalizers"`
 	} `json:"metadata"`
 	Spec struct {
-		// Workloads.
+		// Fields of workloads, such as Deployments and Rollouts.
 		Replicas *int `json:"replicas"`
 		Paused   bool `json:"paused"`
-		// Pod.
+		// Fields of a Pod.
 		NodeName string `json:"nodeName"`
 		Template struct {
 			Metadata struct {
 				Labels map[string]string `json:"labels"`
 			} `json:"metadata"`
 		} `json:"template"`
-		// StatefulSet.
+		// Fields of a StatefulSet.
 		UpdateStrategy struct {
 			RollingUpdate struct {
 				Partition *int `json:"partition"`
@@ -39,15 +39,15 @@ type View struct {
 				MaxUnavailable json.RawMessage `json:"maxUnavailable"`
 			} `json:"rollingUpdate"`
 		} `json:"updateStrategy"`
-		// VirtualService.
+		// Fields of a VirtualService.
 		HTTP []HTTPRoute `json:"http"`
-		// DestinationRule.
+		// Fields of a DestinationRule.
 		Subsets []Subset `json:"subsets"`
-		// Lease.
+		// Fields of a Lease.
 		HolderIdentity string `json:"holderIdentity"`
-		// Rollout
+		// Fields of a Rollout.
 		RestartAt string `json:"restartAt"`
-		// Service: a map of labels. Workloads: a LabelSelector.
+		// Selector is a map of labels in a Service and a LabelSelector in a workload.
 		Selector json.RawMessage `json:"selector"`
 	} `json:"spec"`
 	Status struct {
@@ -63,16 +63,16 @@ type View struct {
 		// StatefulSet.
 		CurrentRevision string `json:"currentRevision"`
 		UpdateRevision  string `json:"updateRevision"`
-		// PodDisruptionBudget.
+		// Fields of a PodDisruptionBudget.
 		CurrentHealthy     int `json:"currentHealthy"`
 		DesiredHealthy     int `json:"desiredHealthy"`
 		DisruptionsAllowed int `json:"disruptionsAllowed"`
 		ExpectedPods       int `json:"expectedPods"`
 
-		// HorizontalPodAutoscaler.
+		// Fields of a HorizontalPodAutoscaler.
 		DesiredReplicas int             `json:"desiredReplicas"`
 		CurrentMetrics  []CurrentMetric `json:"currentMetrics"`
-		// Rollout.
+		// Fields of a Rollout.
 		Abort            bool   `json:"abort"`
 		PromoteFull      bool   `json:"promoteFull"`
 		CurrentPodHash   string `json:"currentPodHash"`
@@ -95,7 +95,7 @@ type View struct {
 			Type, Status, Reason, Message string
 		} `json:"conditions"`
 	} `json:"status"`
-	// Event.
+	// Fields of an Event.
 	Reason         string `json:"reason"`
 	Message        string `json:"message"`
 	Count          int    `json:"count"`

@@ -23,9 +23,9 @@ const (
 
 // AppConfig configures the test application that runs in real (not simulated) workload pods.
 type AppConfig struct {
-	// ReadyAfter is how long the application runs before it is ready. ReadySlots staggers
-	// readiness: the pod with the k-th of ReadySlots consecutive IP addresses waits an extra (k+1)
-	// x ReadyEvery.
+	// ReadyAfter is how long the application runs before it is ready. To stagger readiness, pods
+	// are assigned to one of ReadyStaggerSlots slots by IP address. A pod in the first slot waits
+	// one extra ReadyStaggerInterval, a pod in the second slot two, and so on.
 	ReadyAfter, ReadyEvery time.Duration
 	ReadySlots             int
 	// Concurrency is the maximum number of requests served at once; further ones are rejected. Zero

@@ -8,7 +8,8 @@ import "context"
 type Controller interface {
 	// Stop gracefully stops the oldest running instance, if any, and waits until it has exited.
 	Stop(ctx context.Context) error
-	// Kill terminates that instance immediately, without a graceful shutdown.
+	// Kill terminates the oldest running controller instance immediately, without a graceful
+	// shutdown.
 	Kill(ctx context.Context) error
 	// Install applies the CRDs that a release needs before it starts.
 	Install(ctx context.Context, version string) error

@@ -63,7 +63,7 @@ type ProxyConfig struct {
 	// Otherwise they start in steady state: each first connection lasts only the remainder of a
 	// lifetime that began earlier.
 	StartTogether bool
-	// ConnectionAge and Grace determine the distribution of connection lifetimes for the
+	// ConnectionAge and GracePeriod determine the distribution of connection lifetimes for the
 	// steady-state start.
 	ConnectionAge, Grace time.Duration
 	// CloseOnGoAway makes proxies disconnect when they receive GOAWAY. Otherwise they wait until

@@ -30,7 +30,8 @@ const HarnessLabel = "reckon.dev/harness"
 // Driver gives a script access to the cluster and the recorder. The engine creates one for each
 // run.
 type Driver struct {
-	// Client is the script's API client. Each of its writes is recorded as a call.
+	// Client is the Kubernetes API client for scenario scripts. Each of its writes is added to the
+	// recording.
 	Client client.Client
 	// Kube is the equivalent of Client for code that needs client-go's typed interface.
 	Kube      clientset.Interface
@@ -137,9 +138,9 @@ func (s *Driver) WaitUnchanged(ctx context.Context, resource string, d, limit ti
 // busy machine responds within seconds.
 const heartbeatTimeout = 30 * time.Second
 
-// WaitQuietPeriod waits until every component that sends heartbeats, except those in away, has been
-// alive for d. Time in which a component was stalled does not count, since its inactivity proves
-// nothing. It returns ErrNotReached if a component stops sending heartbeats.
+// WaitQuietPeriod waits until every component that sends heartbeats has been alive for d, ignoring
+// the components named in away. Time in which a component was stalled does not count, because its
+// inactivity then proves nothing. It returns ErrNotReached if a component stops sending heartbeats.
 func (s *Driver) WaitQuietPeriod(ctx context.Context, d time.Duration, away ...string) error {
 	begin := s.Recorder.Now()
 	for left := d; left > 0; {

@@ -126,7 +126,7 @@ func (r *ReadinessController) wake() {
 func (r *ReadinessController) Run(ctx context.Context, pods PodWatcher) error {
 	list, changed, err := pods.Pods(ctx)
 	if ctx.Err() != nil {
-		return nil // the script ended first and reports its own error
+		return nil // the scenario ended first and reports its own error
 	}
 	if err != nil {
 		return fmt.Errorf("watching pods for their readiness: %w", err)

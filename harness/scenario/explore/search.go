@@ -16,7 +16,8 @@ type Space[S, M any, F comparable] struct {
 	// because only one of them is expanded.
 	AppendKey func(to []byte, state S) []byte
 	// Next returns the transitions out of a state. It is called concurrently. It may omit
-	// discoveries for which known is true, since a path that is no longer has already found them.
+	// discoveries for which known returns true, because an equally short or shorter path has
+	// already found them.
 	Next func(state S, known func(F) bool) []Transition[S, M, F]
 	// MaxFrontier limits memory use: the search ends after a level with more new states than this.
 	// Zero means no limit.
@@ -43,8 +44,8 @@ type Result[M any, F comparable] struct {
 	Found []Discovery[M, F]
 	// States is the number of distinct states visited, including the start state.
 	States int
-	// Moves is the depth that was searched completely. Exhausted is true if a deeper search would
-	// reach no new state.
+	// Moves is the number of moves up to which the search is complete. Exhausted is true if a
+	// deeper search would reach no new state.
 	Moves     int
 	Exhausted bool
 }
@@ -78,7 +79,7 @@ type node[S any] struct {
 }
 
 // Search visits all states within maxMoves moves of start. It stops early if ctx ends or
-// MaxFrontier is exceeded; Result.Moves reports the depth reached.
+// MaxStatesPerLevel is exceeded; Result.DepthSearched reports the depth reached.
 func (s Space[S, M, F]) Search(ctx context.Context, start S, maxMoves int) Result[M, F] {
 	x := &searcher[S, M, F]{Space: s, visited: map[stateHash]struct{}{}, found: map[F]bool{}}
 	x.add(hashKey(s.AppendKey(nil, start)), parentLink[M]{from: -1})

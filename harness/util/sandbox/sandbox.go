@@ -28,7 +28,7 @@ const MaxMemory = 512 << 20
 // maxChildren bounds the memory of a pool on machines with many processors.
 const maxChildren = 4
 
-// LimitError is the error for a call whose child was ended.
+// LimitError is the error for a call whose child process was terminated.
 type LimitError struct {
 	// Timeout reports that the call used up its CPU time.
 	Timeout bool

@@ -15,14 +15,14 @@ const Alpha = 0.05
 
 // Shift estimates how much larger the second of two samples is than the first.
 type Shift struct {
-	// N and M are the sizes of the samples.
+	// N and SecondSampleSize are the sizes of the samples.
 	N int `json:"n"`
 	M int `json:"m"`
 	// Median is the Hodges-Lehmann estimate: the median of all pairwise differences between the
 	// samples (Annals of Mathematical Statistics 34, 1963, p. 598).
 	Median float64 `json:"median"`
-	// Low and High are the confidence interval from the exact Mann-Whitney distribution. They are
-	// valid only if Bounded is true, which requires enough values.
+	// Low and ConfidenceHigh are the confidence interval from the exact Mann-Whitney distribution.
+	// They are valid only if HasInterval is true, which requires enough values.
 	Low     float64 `json:"low"`
 	High    float64 `json:"high"`
 	Bounded bool    `json:"bounded"`

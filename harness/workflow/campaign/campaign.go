@@ -43,7 +43,8 @@ type Manifest struct {
 	// StartTime and ReckonVersion record when the campaign was started and by which version.
 	StartTime     time.Time `json:"began"`
 	ReckonVersion string    `json:"reckon"`
-	// Drill and Overrides are the inputs from which the plan can be recomputed.
+	// Drill and Overrides are the drill and the command-line settings from which the campaign's
+	// plan can be recomputed.
 	Drill     string         `json:"drill"`
 	Overrides plan.Overrides `json:"overrides"`
 	// Gate holds the additional inputs of `reckon gate`. It is nil for a drill.
@@ -60,15 +61,17 @@ type Manifest struct {
 	Predictions map[string]PredictionSummary `json:"keys"`
 }
 
-// GateSpec describes the upgrade that a gate evaluates: one component, from one version to another.
+// GateSpec describes the upgrade that a gate evaluates: a component and its old and new versions.
 type GateSpec struct {
 	Component string `json:"component"`
 	From      string `json:"from"`
 	To        string `json:"to"`
 	Fleet     string `json:"fleet,omitempty"`
-	// Baselines locates existing runs of From, if the campaign does not run that version itself.
+	// Baselines locates existing runs of the old version, if the campaign does not run that version
+	// itself.
 	Baselines string `json:"baselines,omitempty"`
-	// Search is the number of search scripts that are added as cells.
+	// Search is the number of move sequences, found by searching the model for faults, that are
+	// added to the campaign as cells.
 	Search int `json:"search,omitempty"`
 }
 
@@ -87,7 +90,7 @@ type JobSpec struct {
 // Dir returns the campaign's directory.
 func (m *Manifest) Dir(results string) string { return filepath.Join(results, campaignsDir, m.ID) }
 
-// Cells returns the chosen cells.
+// Cells returns the cells of the plan that were selected for this campaign.
 func (m *Manifest) Cells() []plan.Cell {
 	var out []plan.Cell
 	for _, c := range m.Plan.Cells {
@@ -183,8 +186,8 @@ func makeDir(results, name string) (string, error) {
 	}
 }
 
-// Resume locks an existing campaign. name is an ID, Latest, or a drill name, which selects that
-// drill's newest campaign. It returns a *LockedError if another process holds the lock.
+// Resume locks an existing campaign. name is an ID, LatestAlias, or a drill name, which selects
+// that drill's newest campaign. It returns a *LockedError if another process holds the lock.
 func Resume(results, name string) (*Campaign, error) {
 	return resume(results, name, func(m *Manifest) bool { return m.Gate == nil })
 }

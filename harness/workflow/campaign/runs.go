@@ -30,7 +30,8 @@ type CompletedRun struct {
 type PendingRun struct {
 	Cell       plan.Cell
 	Repetition int
-	// Again explains why an earlier attempt does not count. It is empty if there was none.
+	// Again explains why an earlier attempt at this run does not count. It is empty if there was no
+	// earlier attempt.
 	Again string
 }
 

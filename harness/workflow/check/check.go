@@ -19,7 +19,8 @@ import (
 type Options struct {
 	// Version is the Argo Rollouts version.
 	Version string
-	// SearchTime is how long to search for harmful scripts, in addition to the fixed rules.
+	// SearchTime is how long to search the model for sequences of moves that cause harm, in
+	// addition to checking the fixed rules.
 	SearchTime time.Duration
 	// Origin returns the source line that sets a field of an object, such as "spec.replicas".
 	Origin func(o manifest.Object, field string) render.Origin

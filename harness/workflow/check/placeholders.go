@@ -7,7 +7,7 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 )
 
-// Placeholders in Rule.Set and FinalValue.Value.
+// Placeholders in Rule.ParamOverrides and FinalValue.Value.
 const (
 	replicasPlaceholder   = "{replicas}"   // the replica count
 	scaledUpPlaceholder   = "{half more}"  // 1.5 times the replica count, up to maxScaleReplicas

@@ -14,15 +14,15 @@ type Rule struct {
 	ID string
 	// When describes the event to the user.
 	When string
-	// Scenario is evaluated with the parameters in Set, written as NAME=VALUE like --set.
-	// Placeholders in braces are expanded for each Rollout; see placeholders.go.
+	// Scenario is evaluated with the parameters in ParamOverrides, written as NAME=VALUE like
+	// --set. Placeholders in braces are expanded for each Rollout; see placeholders.go.
 	Scenario    string
 	Set         []string
 	FinalValues []FinalValue
 	// Guards lists guards to check in addition to defaultGuards.
 	Guards []string
-	// Precondition describes a hypothetical manifest change that Set simulates. Such a rule applies
-	// only to Rollouts without that change, and its findings are advisories.
+	// Precondition describes a hypothetical manifest change that ParamOverrides simulates. Such a
+	// rule applies only to Rollouts without that change, and its findings are advisories.
 	Precondition string
 }
 

@@ -75,7 +75,7 @@ func (w *reportBuilder) searchJobs(groups []*specGroup) []*searchJob {
 	return out
 }
 
-// scriptRule returns a rule that runs the script.
+// scriptRule returns a rule that evaluates the given sequence of moves.
 func scriptRule(script rollout.Script) *Rule {
 	var moves []string
 	for _, m := range script {

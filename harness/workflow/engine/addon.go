@@ -21,7 +21,7 @@ type RolloutsAddon struct {
 	// Root is the state directory of embedded clusters. Cleanup uses it to find the controller's
 	// process.
 	Root string
-	// Parts must contain the built controller.
+	// Parts holds the built components. It must include the Argo Rollouts controller.
 	Parts Artifacts
 }
 

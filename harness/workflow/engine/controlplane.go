@@ -34,7 +34,8 @@ type istiods interface {
 	Close(ctx context.Context) error
 }
 
-// scriptsIstiod reports whether the script controls istiod and its proxies.
+// scriptsIstiod reports whether the scenario itself controls istiod's replicas and the proxies that
+// connect to them.
 func (r *run) scriptsIstiod() bool {
 	return slices.Contains(r.scenario.Needs(r.params), cluster.ScriptedMesh)
 }

@@ -13,9 +13,11 @@ import (
 // Disturbance is a fault injected into a cluster while a script runs, such as an API server
 // restart. The judge evaluates its effects.
 type Disturbance struct {
-	// Name is recorded as a step, so that the recording shows when it happened.
+	// Name identifies the disturbance. It is recorded as a step, so that the recording shows when
+	// the disturbance happened.
 	Name string
-	// Step names the script step that triggers it. Both run concurrently.
+	// Step names the scenario step whose start triggers the disturbance. The step and the
+	// disturbance run concurrently.
 	Step string
 	// Shared is true if the disturbance is safe on a cluster that other runs share.
 	Shared bool
@@ -61,8 +63,8 @@ func (d *disturber) do(what Disturbance) {
 	}
 }
 
-// wait waits for all started disturbances. It returns an error if the script finished without
-// triggering one of them.
+// wait waits for all started disturbances. It returns an error if the scenario finished without
+// triggering one of the configured disturbances.
 func (d *disturber) wait(scriptErr error) error {
 	d.tasks.Wait()
 	if scriptErr != nil {

@@ -42,7 +42,7 @@ type Engine struct {
 	// KeepCluster keeps a run's cluster up after recording, until the context ends. Run blocks
 	// meanwhile, because the controllers are child processes.
 	KeepCluster bool
-	// Disturbances are injected into every run's cluster while its script runs.
+	// Disturbances are faults to inject into every run's cluster while the scenario runs.
 	Disturbances []Disturbance
 	// Pod identifies the pod that Reckon itself runs in, if any.
 	Pod string
@@ -199,7 +199,7 @@ func (r *run) progressf(format string, args ...any) {
 	r.engine.Progress(Progress{Cell: r.cell.Name, Repetition: r.repetition, Text: fmt.Sprintf(format, args...)})
 }
 
-// runOnCluster acquires a cluster, records the script on it and releases it.
+// runOnCluster acquires a cluster, runs and records the scenario on it, and releases the cluster.
 func (r *run) runOnCluster(ctx context.Context) (err error) {
 	r.base = r.engine.Clock.Now()
 	provider, err := r.engine.Provider(r.cell, r.parts)

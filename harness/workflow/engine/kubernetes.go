@@ -17,7 +17,8 @@ type kubernetesUpgrader struct {
 
 var _ driver.Kubernetes = (*kubernetesUpgrader)(nil)
 
-// newKubernetes returns nil if the script does not upgrade Kubernetes.
+// newKubernetes returns the driver that upgrades Kubernetes, or nil if the scenario does not
+// upgrade Kubernetes.
 func (r *run) newKubernetes() (driver.Kubernetes, error) {
 	if !r.upgrades(scenario.Kubernetes) {
 		return nil, nil

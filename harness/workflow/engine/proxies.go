@@ -152,7 +152,7 @@ func (p *proxies) Disconnect(ctx context.Context) error {
 	return p.fleet.end(ctx)
 }
 
-// abandon kills proxies that the script left running.
+// abandon kills the simulated proxies that the scenario left running.
 func (p *proxies) abandon(ctx context.Context) {
 	if p.spec != nil {
 		p.fleet.kill(ctx)

@@ -83,7 +83,7 @@ func inNamespace(namespace string, kinds []schema.GroupVersionResource) []record
 	return out
 }
 
-// upgrades reports whether the script changes the version of a component.
+// upgrades reports whether the scenario changes the version of a component during the run.
 func (r *run) upgrades(component string) bool {
 	return r.scenario.Releases(r.params)[component] != nil
 }
@@ -100,7 +100,7 @@ const (
 	exitNoticeDelay = 500 * time.Millisecond
 )
 
-// record installs the components, records while the script runs, and closes the recording.
+// record installs the components, records while the scenario runs, and closes the recording.
 // Environment failures are recorded as faults.
 func (r *run) record(ctx context.Context) error {
 	f, err := os.Create(r.dir.File(RecordingFile))
@@ -172,7 +172,7 @@ func (r *run) faultOf(err error) (what, detail string) {
 	return what, detail
 }
 
-// execute starts the components and the recorder, and runs the script.
+// execute starts the components and the recorder, and runs the scenario's steps.
 func (r *run) execute(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) error {
 	go watchPart(ctx, fail, "cluster", r.cluster)
 	if err := r.prepare(ctx); err != nil {

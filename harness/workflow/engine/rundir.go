@@ -32,9 +32,9 @@ const (
 
 // Size limits of stored results.
 const (
-	// MaxJSONSize applies to plan.json, verdict.json and campaign.json.
+	// MaxJSONSize is the size limit for reading plan.json, verdict.json and campaign.json.
 	MaxJSONSize = 256 * bounded.MiB
-	// MaxFileSize applies to a compressed recording and to each log file.
+	// MaxFileSize is the size limit for a compressed recording and for each log file.
 	MaxFileSize = bounded.GiB
 )
 

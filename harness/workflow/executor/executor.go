@@ -31,17 +31,19 @@ import (
 type Options struct {
 	// Results is the directory for runs and campaigns.
 	Results string
-	// Keep leaves each cluster up after its run, or leaves the Job.
+	// Keep leaves each cluster running after its run. For a campaign in a Kubernetes Job, it keeps
+	// the finished Job.
 	Keep bool
 	// Parallel is the number of concurrent runs; 0 means the planned number.
 	Parallel int
-	// JUnit is the file for Ginkgo's JUnit report. If Ginkgo is set, Ginkgo's own output is
-	// printed.
+	// JUnit is the file for Ginkgo's JUnit report. If PrintGinkgoOutput is set, Ginkgo's own output
+	// is printed.
 	JUnit  string
 	Ginkgo bool
 	// LabelFilter, SemVerFilter and Shard select the cells of a new campaign.
 	LabelFilter, SemVerFilter, Shard string
-	// Pods runs a new campaign in a Job, if its Context is set.
+	// Pods configures a Kubernetes Job in which a new campaign runs. It takes effect only if it
+	// names a kubeconfig context.
 	Pods campaign.JobSpec
 	// Kubeconfig and TrustFile are repeated in the command that resumes a campaign in a Job.
 	Kubeconfig, TrustFile string
@@ -149,7 +151,7 @@ func (x *Executor) prepare(ctx context.Context, cells []plan.Cell) error {
 	return buildAll(ctx, x.engine, cells, x.parts)
 }
 
-// close removes the clusters that runs shared. It returns exit.Cleanup if that fails.
+// close removes the clusters that runs shared. It returns exit.CodeCleanupFailed if that fails.
 func (x *Executor) close(ctx context.Context) []int {
 	err := x.engine.Close(context.WithoutCancel(ctx))
 	x.progress.Pin("")

@@ -11,8 +11,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
-// Merge combines the pieces into one campaign and prints its results. lacks names the missing
-// shards, as campaign.FindMissing returns them.
+// Merge combines the shards of a campaign into one campaign and prints its results. lacks names the
+// missing shards, as campaign.FindMissingShardsOrCells returns them.
 func (x *Executor) Merge(ctx context.Context, pieces []campaign.MergeInput, lacks []string) error {
 	c, done, lost, err := campaign.Merge(ctx, x.flags.Results, pieces, x.engine.Clock.Now(), x.engine.ReckonVersion)
 	if err != nil {

@@ -54,7 +54,7 @@ func (e *Error) OrInterrupted(ctx context.Context) *Error {
 	return e
 }
 
-// UsageError wraps err with the exit code Usage. It returns nil if err is nil.
+// UsageError wraps err with the exit code CodeUsage. It returns nil if err is nil.
 func UsageError(err error) error {
 	if err == nil {
 		return nil
@@ -65,7 +65,7 @@ func UsageError(err error) error {
 // precedence lists the exit codes from most to least important.
 var precedence = []int{Cleanup, Aborted, Fail, Invalid, Inconclusive}
 
-// Worst returns the most important of the codes, or Pass if there are none.
+// Worst returns the most important of the codes, or CodePass if there are none.
 func Worst(codes []int) int {
 	have := map[int]bool{}
 	for _, c := range codes {
@@ -138,8 +138,8 @@ func Interruptible[T any](ctx context.Context, do func() (T, error)) (T, error) 
 	return value, err
 }
 
-// BuildError assigns an exit code to an error from building components: Aborted after an
-// interruption, otherwise the error's own code or Usage.
+// BuildError assigns an exit code to an error from building components: CodeAborted after an
+// interruption, otherwise the error's own code or CodeUsage.
 func BuildError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return &Error{Code: Aborted, Err: fmt.Errorf("interrupted while building: %w", err)}
@@ -153,8 +153,8 @@ func BuildError(ctx context.Context, err error) error {
 // ErrRunMissing is the error of a run that no shard of a campaign delivered.
 var ErrRunMissing = errors.New("no piece has it")
 
-// ResumeError assigns an exit code to an error from resuming a campaign: Refused if another process
-// holds the campaign or its plan has changed, otherwise the error's own code or Usage.
+// ResumeError assigns an exit code to an error from resuming a campaign: CodeRefused if another
+// process holds the campaign or its plan has changed, otherwise the error's own code or CodeUsage.
 func ResumeError(err error) error {
 	if coded, ok := errors.AsType[*Error](err); ok {
 		return coded
@@ -167,9 +167,9 @@ func ResumeError(err error) error {
 	return UsageError(err)
 }
 
-// AccessError assigns an exit code to an error from connecting to an existing cluster: Refused if
-// the cluster is not trusted, otherwise Usage, as for an unreadable kubeconfig or an unreachable
-// server.
+// AccessError assigns an exit code to an error from connecting to an existing cluster: CodeRefused
+// if the cluster is not trusted, otherwise CodeUsage, as for an unreadable kubeconfig or an
+// unreachable server.
 func AccessError(err error) error {
 	if _, ok := errors.AsType[*trust.RefusalError](err); ok {
 		return &Error{Code: Refused, Err: err}

@@ -38,7 +38,8 @@ var (
 type Listener interface {
 	// Frame receives each frame of each pod once. A restarted shard reports its runs again.
 	Frame(Frame)
-	// Say reports a condition that may be temporary. Complain reports one that may have lost runs.
+	// Say reports a condition that may be temporary. ReportProblem reports one that may have lost
+	// runs.
 	Say(text string)
 	Complain(text string)
 }

@@ -31,7 +31,8 @@ import (
 type source struct {
 	path      string
 	selectors []selector
-	// results is the directory in which campaign names are looked up. Empty means DefaultResults.
+	// results is the directory in which campaign names are looked up. Empty means
+	// DefaultResultsDir.
 	results string
 }
 

@@ -29,7 +29,8 @@ type Cell struct {
 	// Versions maps each component, including Kubernetes, to a version or source directory. The
 	// controller manager is listed only if its version differs from that of Kubernetes.
 	Versions map[string]string `json:"versions"`
-	// UpgradeVersions lists, for each component, the versions that the script upgrades it to.
+	// UpgradeVersions lists, for each component, the versions that the scenario upgrades it to
+	// during the run.
 	UpgradeVersions map[string][]string `json:"later,omitempty"`
 	Provider        string              `json:"provider"`
 	Nodes           int                 `json:"nodes,omitempty"`

@@ -25,7 +25,7 @@ type Overrides struct {
 	SetBy map[string]string `json:"-"`
 	// Rollout is the path of the Rollout manifest to test.
 	Rollout string `json:"rollout,omitempty"`
-	// Deployment and StatefulSet are the paths of the manifests to test for those kinds.
+	// Deployment and StatefulSetPath are the paths of the manifests to test for those kinds.
 	Deployment  string `json:"deployment,omitempty"`
 	StatefulSet string `json:"statefulset,omitempty"`
 	// Versions overrides a component's matrix. Each entry is "component=version or directory".

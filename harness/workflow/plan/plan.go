@@ -46,8 +46,8 @@ func New(d *drills.Drill, o Overrides) (*Plan, error) {
 }
 
 // Join interleaves the cells of several plans, so that cells that will be compared run close
-// together. Duplicate names get a numeric suffix. of[i] is the index of the plan that cell i came
-// from.
+// together. Duplicate names get a numeric suffix. The second result gives, for each cell, the index
+// of the plan that it came from.
 func Join(plans ...*Plan) (joined *Plan, of []int) {
 	joined = &Plan{}
 	taken := map[string]bool{}

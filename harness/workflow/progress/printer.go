@@ -80,8 +80,8 @@ func (s *Printer) endPending() {
 	}
 }
 
-// Pin keeps text as the last line of a terminal. An empty text removes the line. Pin does nothing
-// for a log.
+// Pin keeps text as the last line of a terminal. An empty text removes the line. SetStatusLine does
+// nothing for a log.
 func (s *Printer) Pin(text string) {
 	if s.quiet || !s.terminal {
 		return

@@ -39,8 +39,8 @@ type ActiveRun struct {
 // NewTracker returns a Tracker that prints to p. With verbose it prints the steps of every run.
 func NewTracker(p *Printer, verbose bool) *Tracker { return &Tracker{Printer: p, verbose: verbose} }
 
-// Begin starts tracking a campaign of all runs, of which those in left remain. The durations of
-// earlier runs are used for the estimate.
+// Begin starts tracking a campaign, given its total number of runs and the runs that remain. It
+// uses the durations of earlier runs to estimate the remaining time.
 func (p *Tracker) Begin(all int, left []campaign.PendingRun, parallel int, earlier *campaign.DurationHistory) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

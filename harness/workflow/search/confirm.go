@@ -16,7 +16,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
-// A Confirmation is the result of running a script on a real controller.
+// A Confirmation is the result of running a fault's sequence of moves on a real controller.
 type Confirmation struct {
 	Version string `json:"version"`
 	// Outcome is the run's outcome. Pass means that the controller behaved as predicted.

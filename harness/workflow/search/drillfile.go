@@ -46,8 +46,8 @@ func (f *Options) CheckDrillFile() error {
 // drillSummary marks the drill files that a search wrote and may overwrite.
 const drillSummary = "what reckon search found"
 
-// WriteDrill saves the faults' scripts to DrillFile, if it is set. Without faults it removes the
-// file of an earlier search.
+// WriteDrill saves the faults' move sequences as a drill in DrillFile, if that is set. Without
+// faults it removes the file of an earlier search.
 func (s *Search) WriteDrill(all []Fault) error {
 	if s.DrillFile == "" {
 		return nil

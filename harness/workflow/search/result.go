@@ -19,8 +19,9 @@ type Result struct {
 	Unmodeled []string `json:"unread,omitempty"`
 	// Notes list assumptions about the manifest and the versions.
 	Notes []string `json:"notes,omitempty"`
-	// Moves is the length up to which all scripts were simulated, and States is the number of
-	// states that they reached. Complete is set if longer scripts reach no further states.
+	// Moves is the length up to which all move sequences were simulated. StatesReached is the
+	// number of states that they reached. AllStatesExplored is set if longer sequences reach no
+	// further states.
 	Moves       int  `json:"moves"`
 	States      int  `json:"states"`
 	Complete    bool `json:"complete"`
@@ -30,19 +31,20 @@ type Result struct {
 	Faults         []Fault `json:"faults"`
 	// Omitted is the number of further faults. None has fewer moves than those in Faults.
 	Omitted int `json:"more"`
-	// NotFound lists the problems that no script caused.
+	// NotFound lists the problems that were searched for but that no move sequence caused.
 	NotFound []string `json:"none"`
 	ExitCode int      `json:"exitCode"`
 }
 
-// A Fault is a script that causes one or more problems.
+// A Fault is a sequence of moves that causes one or more problems in the model.
 type Fault struct {
 	Problems     []string `json:"what"`
 	Descriptions []string `json:"says"`
 	Basis        []string `json:"basis"`
 	Script       []string `json:"script"`
-	// Affected lists the release ranges that have the fault. Unaffected is the nearest range
-	// without it, and Because lists the upstream source lines that explain the difference.
+	// Affected lists the release ranges that have the fault. NearestUnaffectedRange is the nearest
+	// range without it, and ExplainingSourceLines lists the upstream source lines that explain the
+	// difference.
 	Affected   []string `json:"on"`
 	Unaffected string   `json:"not,omitempty"`
 	Because    []string `json:"because,omitempty"`
@@ -86,7 +88,8 @@ func (s *Search) Run(ctx context.Context) Result {
 }
 
 // findWorkarounds returns, for each parameter, one plausible value that avoids the fault. It skips
-// replicas, steps and partition, because the script may not fit a workload with other values.
+// replicas, steps and partition, because the fault's moves may not fit a workload with other
+// values.
 func (s *Search) findWorkarounds(w Fault) []string {
 	var out []string
 	lastName := ""

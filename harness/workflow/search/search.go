@@ -26,11 +26,13 @@ type Options struct {
 	plan.Overrides
 	// Guards are the problems to look for, as NAME or NAME=LIMIT. Empty means the default ones.
 	Guards []string
-	// MaxMoves limits the length of a script. MaxFaults limits the faults reported; 0 means all.
+	// MaxMoves limits the length of a move sequence. MaxFaults limits the number of faults
+	// reported; 0 means all.
 	MaxMoves, MaxFaults int
-	// From and To are two releases to compare. Both are empty in a search of one release.
+	// From and NewVersion are two releases to compare. Both are empty in a search of one release.
 	From, To string
-	// DrillFile is where WriteDrill saves the scripts; empty means nowhere.
+	// DrillFile is the path at which WriteDrill saves the faults as a drill. If it is empty,
+	// nothing is saved.
 	DrillFile string
 }
 

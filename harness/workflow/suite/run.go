@@ -55,8 +55,8 @@ func (s *Suite) FilteredCells(ctx context.Context, o Options) ([]plan.Cell, erro
 }
 
 // Execute runs the suite outside `go test`. Ginkgo allows only one suite per process. A failed cell
-// is reported in the results, not as an error. The error is ErrNoCellSelected or comes from Choose
-// or Prepare.
+// is reported in the results, not as an error. The error is ErrNoCellSelected or comes from
+// SelectCells or Prepare.
 func (s *Suite) Execute(ctx context.Context, o Options) ([]Result, error) {
 	config, reporter := o.configuration()
 	if o.Output == nil {

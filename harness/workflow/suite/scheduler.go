@@ -43,8 +43,8 @@ func newScheduler(ctx context.Context, s *Suite) *Scheduler {
 	return &Scheduler{suite: s, ctx: ctx, otherShards: map[string]bool{}, tasks: map[string]*task{}}
 }
 
-// choose queues the cells that pass Ginkgo's filters and Suite.Choose. preview comes from
-// PreviewSpecs. The error is ErrNoCellSelected or comes from Suite.Choose.
+// choose queues the cells that pass Ginkgo's filters and Suite.SelectCells. preview comes from
+// PreviewSpecs. The error is ErrNoCellSelected or comes from Suite.SelectCells.
 func (r *Scheduler) choose(preview ginkgo.Report) error {
 	selected := map[string]bool{}
 	for _, spec := range preview.SpecReports {

@@ -29,7 +29,7 @@ type Suite struct {
 	// Repetitions, if set, returns the repetition numbers to run for a cell. It must return
 	// Cell.Repeat numbers. The default is 1 to Repeat.
 	Repetitions func(c plan.Cell) []int
-	// Close, if set, removes shared clusters. Callers of Register call it after RunSpecs.
+	// Close, if set, removes shared clusters. Callers of RegisterSpecs call it after RunSpecs.
 	Close func(ctx context.Context) error
 	// Timeout, if set, returns the time limit for one run of a cell. The default is generous.
 	Timeout func(c plan.Cell) time.Duration

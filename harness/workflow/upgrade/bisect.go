@@ -24,7 +24,8 @@ import (
 // BisectOptions specify a bisection.
 type BisectOptions struct {
 	plan.Overrides
-	// Component has the versions Good and Bad. Empty means the component that the drill tests.
+	// Component names the component to bisect, followed by its good and its bad version. An empty
+	// name means the component that the drill tests.
 	Component, Good, Bad string
 	// Baselines is a directory of recordings to search instead of running the drill.
 	Baselines string
@@ -55,13 +56,14 @@ type BisectResult struct {
 	Good      string  `json:"good"`
 	Bad       string  `json:"bad"`
 	Trials    []Trial `json:"trials"`
-	// FirstDifferent is the first release that differs from the good one, and LastSame is the last
-	// that does not. Between lists the releases between them that could not be decided.
+	// FirstDifferent is the first release that differs from the good one, and LastSameVersion is
+	// the last that does not. UndecidedVersions lists the releases between them that could not be
+	// decided.
 	FirstDifferent string   `json:"first,omitempty"`
 	LastSame       string   `json:"last,omitempty"`
 	Between        []string `json:"between,omitempty"`
-	// Untried are the releases before LastSame that were not run. A difference may have appeared
-	// and disappeared in them.
+	// Untried are the releases before LastSameVersion that were not run. A difference may have
+	// appeared and disappeared in them.
 	Untried  []string `json:"untried,omitempty"`
 	ExitCode int      `json:"exitCode"`
 }
@@ -109,7 +111,7 @@ func (s *bisection) run(ctx context.Context) (*BisectResult, error) {
 	return s.end(nil)
 }
 
-// end sets the exit code and returns the result, with an error unless the code is exit.Pass.
+// end sets the exit code and returns the result, with an error unless the code is exit.CodePass.
 func (s *bisection) end(err error) (*BisectResult, error) {
 	s.result.ExitCode = exit.Worst(s.codes)
 	if s.result.ExitCode == exit.Pass {

@@ -21,15 +21,17 @@ import (
 // A Gate specifies the comparison of two versions of a component.
 type Gate struct {
 	plan.Overrides
-	// From is the old version of Component, and To is the new one.
+	// Component names the component to upgrade, followed by its old and its new version.
 	Component, From, To string
 	// Drill runs on both versions. Empty means the component's default drill.
 	Drill string
-	// Fleet is the path of manifests that stay deployed while From is upgraded to To.
+	// Fleet is the path of manifests that stay deployed while the component is upgraded from the
+	// old to the new version.
 	Fleet string
 	// Baselines is a directory of recordings to use instead of running the old version.
 	Baselines string
-	// Search is the number of scripts from a search to add as cells.
+	// Search is the number of move sequences, found by searching the model for faults, to add to
+	// the gate as cells.
 	Search int
 }
 

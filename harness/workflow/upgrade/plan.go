@@ -22,8 +22,8 @@ type GatePlan struct {
 	old, new, upgrades *plan.Plan
 }
 
-// Join merges the plans into one. For each cell it also returns the index in Runs of the plan that
-// the cell came from.
+// Join merges the plans into one. For each cell it also returns the index in GateRuns of the plan
+// that the cell came from.
 func (p GatePlan) Join(f *Gate) (*plan.Plan, []int) {
 	if f.Baselines != "" { // the old version is not run
 		p.old = &plan.Plan{Drill: p.old.Drill}

@@ -42,7 +42,7 @@ const (
 	VariantScaled             = "scaled"
 )
 
-// Values of Params.Approval.
+// Values of Params.ApprovalMode.
 const (
 	ApprovalNone   = "none"
 	ApprovalManual = "by-hand"

@@ -21,7 +21,7 @@ type AbortParams struct {
 	Again         bool   `json:"again" doc:"abort once more when the retried update has come as far as before"`
 }
 
-// Values of AbortParams.Retry.
+// Values of AbortParams.RetryMode.
 const (
 	RetryNone   = "none"
 	RetryAtOnce = "at-once"

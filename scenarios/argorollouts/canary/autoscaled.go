@@ -22,7 +22,7 @@ type AutoscaledParams struct {
 	When        string `json:"when" enum:"scaling,paused,finishing" doc:"when the load changes: before the first pod of v2 is ready, at the first pause, or before those are that v2 gets after the last one"`
 }
 
-// Values of AutoscaledParams.When.
+// Values of AutoscaledParams.LoadChangePoint.
 const (
 	LoadWhileScaling   = "scaling"
 	LoadWhilePaused    = "paused"
@@ -50,8 +50,9 @@ func defaultAutoscaledParams() *AutoscaledParams {
 	return p
 }
 
-// Adapt fits the defaults to a user's manifest. The load starts at 95 % of the target per replica
-// and then rises by 60 %. Timed pauses become indefinite ones, which the script promotes.
+// Adapt fits the default parameters to a user's Rollout manifest. The load starts at 95 % of the
+// HPA target per replica and then rises by 60 %. Timed pauses become indefinite ones, which the
+// scenario promotes.
 func (p *AutoscaledParams) Adapt(given func(param string) bool) (notes []string) {
 	if !given("steps") {
 		p.Steps, notes = p.Steps.WithIndefinitePauses()

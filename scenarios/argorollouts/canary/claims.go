@@ -79,7 +79,8 @@ func selectorClaims(p *runner.RolloutPlan, phases []rollouts.ScriptPhase) (out [
 	}
 	n := p.Count(rollouts.EventSwitch)
 	check := judge.Count{Of: runner.SeriesSelectorSwitches, Min: n, Max: n, LivenessSeries: runner.SeriesLogLines, Window: p.DrillWindow()}
-	// the selector flaps for a reconcile or two until the aborted pods are gone
+	// After an abort, the Service selector flaps for a reconcile or two until the canary pods are
+	// gone.
 	if slices.ContainsFunc(p.Rows, func(r rollouts.Row) bool { return r.Abort }) {
 		check.Max = judge.Unbounded
 	}

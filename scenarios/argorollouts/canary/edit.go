@@ -19,7 +19,7 @@ type EditParams struct {
 	Quiet       scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 }
 
-// Values of EditParams.Edit.
+// Values of EditParams.EditedField.
 const (
 	EditSteps    = "steps"
 	EditReplicas = "replicas"

@@ -28,7 +28,8 @@ type Params struct {
 	Steps                rolloutspec.Steps `json:"steps" doc:"canary steps as in a Rollout (setWeight, pause, setCanaryScale), or short: [20, pause forever]; the update stops at the first pause without end"`
 	Routing              string            `json:"routing" enum:"services,subsets,none" doc:"what Istio tells the versions apart by: two Services, or two subsets of a DestinationRule; none is the basic canary, whose pods are its weights"`
 	DynamicStableScale   bool              `json:"dynamicStableScale" doc:"scale the stable ReplicaSet with its share of the traffic"`
-	// a controller on a busy machine can still keep up with 200 ms
+	// Ramp is the interval at which pods become ready. A controller on a busy machine can still
+	// keep up with 200 ms.
 	Ramp  scenario.Duration `json:"ramp" min:"200ms" max:"1m" doc:"one more pod of a version becomes ready each"`
 	Quiet scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 }

@@ -21,7 +21,7 @@ type ProgressParams struct {
 	Enough        int    `json:"enough" min:"0" max:"200" doc:"the value of replicaProgressThreshold: pods, or percent of those wanted"`
 }
 
-// Values of ProgressParams.Threshold.
+// Values of ProgressParams.ThresholdUnit.
 const (
 	ThresholdNone    = "none"
 	ThresholdPods    = "pods"

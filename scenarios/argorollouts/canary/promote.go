@@ -16,7 +16,7 @@ type PromoteParams struct {
 	AbortDelay int    `json:"abortScaleDownDelaySeconds" min:"5" max:"600" doc:"how long an aborted canary is kept; the command comes inside it"`
 }
 
-// Values of PromoteParams.When.
+// Values of PromoteParams.PromotePoint.
 const (
 	PromoteWhilePaused  = "paused"
 	PromoteWhileScaling = "scaling"
@@ -47,7 +47,8 @@ func defaultPromoteParams() *PromoteParams {
 	return p
 }
 
-// Plan simulates the promotion. It rejects steps that never reach the state that When requires.
+// Plan simulates the promotion. It rejects steps that never reach the state that PromotePoint
+// requires.
 func (p *PromoteParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	c := NewTimeline(on.Rules, p.Model(p.AbortDelay))
 	c.RejectIf(p.Replicas < 1, "replicas", "expected at least 1: without pods there is nothing to promote")

@@ -29,7 +29,7 @@ const (
 	RoutingStableDegraded = "degraded"
 )
 
-// Values of RoutingParams.Header.
+// Values of RoutingParams.HeaderRouteMode.
 const (
 	HeaderRouteNone    = "none"
 	HeaderRouteFirst   = "first"
@@ -37,7 +37,7 @@ const (
 	HeaderRouteRemoved = "removed"
 )
 
-// RoutesOmitted is the value of RoutingParams.Routes for a Rollout that lists no routes.
+// RoutesOmitted is the value of RoutingParams.RouteListing for a Rollout that lists no routes.
 const RoutesOmitted = "omitted"
 
 // RoutingScenario defines canary-routing: it checks canary weights with an unlisted route, two

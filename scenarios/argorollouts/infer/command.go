@@ -20,7 +20,8 @@ func detectCommand(was, next *v1alpha1.Rollout, body json.RawMessage) (move roll
 	switch {
 	case !a.Abort && b.Abort:
 		word, a.Abort, path = rollout.MoveAbort, true, []string{"status", "abort"}
-	// the controller removes the field instead of writing false
+	// The controller removes status.abort instead of writing false, so an explicit false comes from
+	// a retry command.
 	case a.Abort && !b.Abort && strings.Contains(compact(body), `"abort":false`):
 		word, a.Abort, path = rollout.MoveRetry, false, []string{"status", "abort"}
 	case !a.PromoteFull && b.PromoteFull:

@@ -21,7 +21,8 @@ import (
 // ObservedMove is a move that a user or another client made on the Rollout.
 type ObservedMove struct {
 	Move rollout.ScriptMove
-	// At is when the move was first observed. RV is the Rollout's resourceVersion after it.
+	// At is when the move was first observed. ResourceVersion is the Rollout's resourceVersion
+	// after it.
 	At time.Duration
 	RV uint64
 	// By is the field manager that made the change, or "" if managedFields do not show it.
@@ -248,7 +249,8 @@ func (r *MoveDetector) detectSpecChanges(observed ObservedMove, o recording.Obje
 			by(changedBy(r.now.body, o.Body, "spec")))
 		return
 	}
-	// otherwise the change may be in template fields that the recording omits
+	// Without another move at this resourceVersion, the change may be in template fields that the
+	// recording omits.
 	if !template && len(r.moves) > 0 && r.moves[len(r.moves)-1].RV == o.RV {
 		return
 	}

@@ -13,7 +13,7 @@ import (
 
 // podCounts compares the recorded pods of one ReplicaSet with what its status reports.
 type podCounts struct {
-	// running has every pod recorded so far, and whether it is neither finished nor being deleted.
+	// running maps every pod recorded so far to whether it is neither finished nor being deleted.
 	running map[string]bool
 	// available and desired are status.availableReplicas and spec.replicas.
 	available, desired int
@@ -28,9 +28,10 @@ func (c *podCounts) countRunning() (n int) {
 	return n
 }
 
-// findPodOwners returns the names of the Rollout's ReplicaSets if the states include their pods
-// from the resourceVersion from onward, and otherwise the reason why not. An incomplete set of pods
-// must not be used: a version would seem to have none. The states are in the order of the store.
+// findPodOwners returns the names of the Rollout's ReplicaSets if the states include all their
+// pods, starting at the resourceVersion from. Otherwise it returns the reason why not. An
+// incomplete set of pods must not be used, because a version would seem to have none. The states
+// must be in resourceVersion order.
 func findPodOwners(r *MoveDetector, states []receivedObject, from uint64) (owners []string, whyNot string) {
 	sets := map[string]*podCounts{}
 	for _, o := range states {

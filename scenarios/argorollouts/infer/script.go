@@ -27,8 +27,8 @@ var ErrNoMoves = errors.New("nothing was done to the Rollout")
 type InferredScript struct {
 	Params *rollout.Params
 	Moves  []ObservedMove
-	// End is the end of the period that the script covers. StopReason explains why it ends early,
-	// if it does.
+	// End is the end of the recorded period that the inferred moves cover. StopReason explains why
+	// that period ends early, if it does.
 	End        time.Duration
 	StopReason string
 	// Finished is set if watching longer would add nothing: the Rollout is idle with no update in
@@ -41,8 +41,8 @@ type InferredScript struct {
 	podOwners []string
 }
 
-// InferScript returns the script of the moves up to offset until, for the given controller release.
-// base is the wall time at offset 0.
+// InferScript converts the moves detected up to the time offset until into parameters for the
+// rollout scenario. version is the controller release, and base is the wall-clock time at offset 0.
 func (r *MoveDetector) InferScript(version string, base time.Time, until time.Duration) (*InferredScript, error) {
 	out := &InferredScript{End: until, StopReason: r.stopReason}
 	if r.stopReason != "" {
@@ -151,8 +151,9 @@ func (t *scriptBuilder) addUntil(o snapshot, at time.Duration) (idle bool) {
 	return idle
 }
 
-// firstRelevantLoss returns the first pod loss between two moves that changes the controller's
-// behavior or has not recovered by the second move. It returns nil if there is none.
+// firstRelevantLoss returns the first time between two moves that pods became unavailable and
+// either changed the controller's behavior or did not recover by the second move. It returns nil if
+// there is none.
 func (t *scriptBuilder) firstRelevantLoss(losses []podLoss, from, to time.Duration) *podLoss {
 	for i, l := range losses {
 		if l.at < from || l.at > to {

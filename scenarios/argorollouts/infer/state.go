@@ -11,7 +11,8 @@ import (
 
 // RolloutState describes a live Rollout's current state in the model's terms.
 type RolloutState struct {
-	// Params holds scenario parameters that start from this state. Their script is empty.
+	// Params holds parameters for the rollout scenario that start from this state and contain no
+	// moves.
 	Params *rollout.Params
 	// Rules holds the model rules of the controller's release.
 	Rules rollouts.Rules
@@ -26,7 +27,7 @@ type RolloutState struct {
 	Updating bool
 	// Weight is the traffic percentage that the canary has reached.
 	Weight int
-	// Stable and Desired are the pod template hashes of the stable and the current version.
+	// Stable and DesiredHash are the pod template hashes of the stable and the current version.
 	Stable, Desired string
 	Aborted         bool
 }

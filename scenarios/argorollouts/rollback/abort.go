@@ -17,7 +17,7 @@ type AbortParams struct {
 	AtWeight int    `json:"atWeight" min:"0" max:"100" doc:"canary weight at which abort is sent"`
 }
 
-// Values of AbortParams.Escape.
+// Values of AbortParams.Intervention.
 const (
 	EscapeAbort       = "abort"
 	EscapePromoteFull = "promote-full"
@@ -52,8 +52,8 @@ func (p *AbortParams) Check(on runner.Environment) error {
 	return nil
 }
 
-// Plan simulates the intervention. For an abort it also claims whether the abort persists and
-// whether an event or a condition reports it.
+// Plan simulates the abort or promote --full during the rollback. For an abort, it also adds claims
+// on whether the abort persists and whether an event or a condition reports it.
 func (p *AbortParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	if p.Escape == EscapePromoteFull {
 		return p.PlanWith(on, rollouts.RollbackOptions{PromoteFullBeforeFirst: true})

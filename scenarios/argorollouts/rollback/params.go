@@ -25,13 +25,14 @@ type Params struct {
 	ScaleDownDelay       int               `json:"scaleDownDelaySeconds" min:"1" max:"600" doc:"how long the old ReplicaSet is kept after a promotion"`
 	DynamicStableScale   bool              `json:"dynamicStableScale" doc:"scale the stable ReplicaSet with its share of the traffic"`
 	OldReplicaSet        string            `json:"oldReplicaSet" enum:"gone,running" doc:"roll back after the old ReplicaSet went to 0, or while it still runs inside scaleDownDelaySeconds"`
-	// a controller on a busy machine can still keep up with 200 ms
+	// Ramp is the interval at which pods become ready. A controller on a busy machine can still
+	// keep up with 200 ms.
 	Ramp  scenario.Duration `json:"ramp" min:"200ms" max:"1h" doc:"one more pod of the old version becomes ready each"`
 	Quiet scenario.Duration `json:"quiet" min:"1s" max:"24h" doc:"how long nothing may change after the end"`
 	scenario.RequestParams
 }
 
-// Values of Params.OldReplicaSet.
+// Values of Params.OldReplicaSetState.
 const (
 	OldReplicaSetGone    = "gone"
 	OldReplicaSetRunning = "running"

@@ -46,7 +46,8 @@ func (k requestPredictor) definitions() []series.Definition {
 			Labels:   map[string]string{"route": runner.RouteName, "target": k.target(runner.StableService, runner.StableSubset)},
 			Resource: recording.DeliveredResource,
 		}},
-		// Derive it from the stable weight, because istiod omits a destination with weight 0.
+		// Derive the canary weight from the stable weight, because istiod omits a destination with
+		// weight 0.
 		runner.DefineDerivedSeries(SeriesDeliveredWeight, "%", "canary weight as istiod delivered it",
 			func(in []float64) float64 { return 100 - in[0] }, SeriesDeliveredStableWeight),
 		runner.DefineDerivedSeries(SeriesV1Share, "%", "share of the requests that is meant for v1", func(in []float64) float64 {
@@ -92,7 +93,7 @@ const responseLagBasis = "0.2 s were measured between a delivery and the first a
 func (k requestPredictor) claims() []judge.Claim {
 	debounce := []string{"istiod: PILOT_DEBOUNCE_AFTER 100 ms, PILOT_DEBOUNCE_MAX 10 s (pilot/pkg/features/tuning.go)"}
 	picks := []string{"grpc-go picks the target of each request at random by its weight (internal/wrr/random.go, v1.85.0): the share is binomial"}
-	// All of these change at the promotion, while v1's share of the requests stays the same.
+	// All of these series change at the promotion, while v1's share of the requests stays the same.
 	moving := []string{SeriesDeliveredWeight, runner.SeriesCanaryTarget, runner.SeriesStableTarget}
 	out := []judge.Claim{
 		{

@@ -26,9 +26,11 @@ type LiveRollout struct {
 	Route string `json:"route,omitempty"`
 	// Unrecorded maps each resource that was not recorded to the reason.
 	Unrecorded map[string]string `json:"unseen,omitempty"`
-	// NoPods is why the recording has no pods of the Rollout, or "" if it has them.
+	// NoPods explains why the recording contains none of the Rollout's pods. It is empty if the
+	// pods were recorded.
 	NoPods string `json:"noPods,omitempty"`
-	// Losses describes temporary pod losses that did not change the controller's behavior.
+	// Losses describes each time that pods were briefly unavailable without changing the
+	// controller's behavior.
 	Losses []string `json:"losses,omitempty"`
 	// MovesOverlap is set if a move happened before the controller had scaled the ReplicaSets for
 	// the previous one.

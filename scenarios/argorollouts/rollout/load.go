@@ -30,7 +30,7 @@ type hpaSync struct {
 	load, replicas, desired int
 }
 
-// UsageGuard is the ID of the guard on the busiest pod's usage during a load move. Its default
+// PodUsageGuardID is the ID of the guard on the busiest pod's usage during a load move. Its default
 // limit is the HPA's target plus the 10 % tolerance.
 const (
 	UsageGuard       = "usage"

@@ -13,8 +13,8 @@ import (
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
-// ScriptMove is one entry of a script: a user action or a fault. It is either a keyword or one of
-// the fields of Details.
+// ScriptMove is one entry in the rollout scenario's list of moves: a user action or a fault. Either
+// Keyword or one of the fields of Details is set.
 type ScriptMove struct {
 	Keyword string
 	// Revision is the rollback target. 0 means the previous revision.
@@ -22,11 +22,12 @@ type ScriptMove struct {
 	Details
 }
 
-// Pods selects a number of pods from the version whose role is Of. A regain move without a number
-// restores all lost pods.
+// Pods selects some canary or stable pods to make unready, or to make ready again. A "regain" move
+// without a number restores all pods that were made unready.
 type Pods struct {
 	Pods int `json:"pods,omitempty"`
-	// Percent replaces Pods: a share of the ready pods to lose, or of the lost pods to regain.
+	// Percent is an alternative to Count. It is the percentage of the ready pods to make unready,
+	// or of those unready pods to restore.
 	Percent int    `json:"percent,omitempty"`
 	Of      string `json:"of"`
 }
@@ -50,7 +51,7 @@ func (p Pods) String() string {
 	return p.Of
 }
 
-// Roles that a version can have.
+// Roles that a workload version can have during an update.
 const (
 	RoleCanary = "canary"
 	RoleStable = "stable"
@@ -60,7 +61,7 @@ const (
 // for the move.
 func ExternalActors() []string { return []string{"git", "you"} }
 
-// Roles returns the valid values of Pods.Of.
+// Roles returns the valid values of PodSelection.Role.
 func Roles() []string { return []string{RoleCanary, RoleStable} }
 
 // Shape returns the type that describes a move written as a YAML mapping.

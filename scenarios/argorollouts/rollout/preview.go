@@ -37,7 +37,7 @@ func (p *Params) WithReplicas(replicas int) *Params {
 // PredictGuards returns the guards with the worst values that the model predicts for the script.
 func (p *Params) PredictGuards(version string, limits map[string]float64) ([]judge.Guard, error) {
 	scriptOnly := *p
-	if p.Live != nil { // what a recording holds after the script does not matter here
+	if p.Live != nil { // events recorded after the last move do not matter here
 		scriptOnly.Live = new(*p.Live)
 		scriptOnly.Live.StopReason = ""
 	}
@@ -77,7 +77,7 @@ func (p *Params) Timings(version string) []PhaseTiming {
 // InterruptedState is the state in which the Rollout settles if the script stops after a given
 // move.
 type InterruptedState struct {
-	// Move is the last move that was applied.
+	// Move is the last move that was applied before the interruption.
 	Move            ScriptMove
 	Stable, Desired string
 	Weight          int

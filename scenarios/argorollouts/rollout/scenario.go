@@ -20,7 +20,8 @@ import (
 // maxReplicas equals the upper bound of the replicas parameter.
 const maxReplicas = 500
 
-// maxScriptMoves limits a written script: the time to simulate it grows faster than its length.
+// maxScriptMoves limits the number of moves that a user can specify, because simulation time grows
+// faster than that number.
 const maxScriptMoves = 200
 
 // Params holds the parameters of the rollout scenario.
@@ -134,7 +135,7 @@ func (p *Params) Check(on runner.Environment) error {
 	return p.Live.checkUnchanged(p)
 }
 
-// Plan simulates the script.
+// Plan simulates the user's list of moves on the controller model.
 func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 	c := p.simulate(on.Rules, podTiming{})
 	plan := p.planOf(c)

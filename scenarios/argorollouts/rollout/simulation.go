@@ -28,8 +28,8 @@ type Simulation struct {
 	updated      string
 	// steps holds the Rollout's current steps, and initialSteps its original ones.
 	steps, initialSteps rolloutspec.Steps
-	// lost counts, by version, the pods that stay unready until the script restores them. It has no
-	// zero entries.
+	// lost counts, by version, the pods that a "lose" move made unready and no "regain" move has
+	// restored. It has no zero entries.
 	lost   map[string]int
 	timing podTiming
 	// notes warn the script's author about effects they may not expect.
@@ -161,7 +161,8 @@ type ScriptPhase struct {
 	Move  ScriptMove
 	Title string
 	Until *int
-	// SkipWait is set if the next move is marked "at once".
+	// SkipWait is true if the next move is marked "at once", so it starts without waiting for pods
+	// or timers.
 	SkipWait bool
 	// lastIndex is the index of the phase's last script entry.
 	lastIndex int
@@ -192,8 +193,8 @@ func (s Script) Titles() []string {
 	return out
 }
 
-// ApplyMove applies one script move and simulates the controller's immediate reaction. Call Advance
-// for what follows over time.
+// ApplyMove applies one script move and simulates the controller's immediate reaction. Call
+// AdvanceUntilInputNeeded for what follows over time.
 func (c *Simulation) ApplyMove(move ScriptMove) {
 	c.FreezeReadiness()
 	before := c.modelMoves
@@ -229,7 +230,7 @@ func (c *Simulation) expiringTimer() (what string, left int) {
 // Machine returns the controller model in its current state.
 func (c *Simulation) Machine() *rollouts.Machine { return c.simulator.Machine }
 
-// LostPods returns how many pods of version stay unready until the script restores them.
+// LostPods returns how many pods of version are held unready until a "regain" move restores them.
 func (c *Simulation) LostPods(version string) int { return c.lost[version] }
 
 // do applies one model move.
@@ -252,10 +253,10 @@ func (c *Simulation) do(mv rollouts.RolloutMove) {
 	}
 }
 
-// RestorePods allows the lost pods of version to become ready again.
+// RestorePods lets the pods of version that a "lose" move made unready become ready again.
 func (c *Simulation) RestorePods(version string) { c.setLost(version, 0) }
 
-// setLost sets the number of lost pods of version.
+// setLost sets how many pods of version are held unready.
 func (c *Simulation) setLost(version string, pods int) {
 	if pods <= 0 {
 		delete(c.lost, version)
@@ -292,7 +293,8 @@ func (c *Simulation) noteNoOp(format string, args ...any) {
 // ready one by one.
 func (c *Simulation) FreezeReadiness() { c.freeze(0) }
 
-// freeze is FreezeReadiness for ReplicaSets with at least size desired pods.
+// freeze caps the ready pods at their current count, for each ReplicaSet with at least size desired
+// pods.
 func (c *Simulation) freeze(size int) {
 	for _, rs := range c.Machine().Sets() {
 		if rs.Size >= size && c.simulator.ReadyLimits[rs.Version] > rs.Available {
@@ -309,7 +311,8 @@ const maxModelMoves = 5000
 // has completed the step that sets that weight.
 func (c *Simulation) Advance(until *int) { c.advance(until, maxWaitSeconds) }
 
-// AdvanceAllTimers is like Advance but also waits for timers longer than maxWaitSeconds.
+// AdvanceAllTimers is like AdvanceUntilInputNeeded but also waits for timers longer than
+// maxWaitSeconds.
 func (c *Simulation) AdvanceAllTimers() { c.advance(nil, math.MaxInt) }
 
 func (c *Simulation) advance(until *int, patience int) {

@@ -80,7 +80,8 @@ func formatReadyPods(pods int) string {
 	return fmt.Sprintf("%d ready pods", pods)
 }
 
-// describeStrandedTraffic describes traffic that stays on a version whose pods are all lost.
+// describeStrandedTraffic describes traffic that stays on a version whose pods have all been made
+// unready.
 func (r *SearchTarget) describeStrandedTraffic(s *state) string {
 	w, meter := s.machine().World(), runner.GuardMeter{Spec: r.Spec}
 	meter.Measure(&w, s.replicas, func(rs *rollouts.ReplicaSet) int { return rs.Available })

@@ -17,20 +17,21 @@ import (
 type SearchResult struct {
 	// Faults is sorted by script length, shortest first.
 	Faults []Fault
-	// Moves is the script length up to which the search is complete, and States is the number of
-	// states visited. Exhaustive is set if longer scripts reach no new state.
+	// Moves is the number of moves up to which the search is complete. Exhaustive is set if longer
+	// sequences of moves reach no new state.
 	Moves, States int
 	Exhaustive    bool
 }
 
-// Fault is a minimal script and the violations that it causes.
+// Fault is a shortest sequence of moves that makes a Rollout unsafe or stuck, with the violations
+// that it causes.
 type Fault struct {
 	Script     rollout.Script
 	Violations []Violation
 	// Affected lists the release groups that have the fault.
 	Affected []rollouts.Group
-	// Unaffected is the nearest release group without the fault. Causes cites the source code that
-	// makes the difference.
+	// Unaffected is the nearest group of releases without the fault. CauseSourceRefs cites the
+	// controller code that differs between the releases.
 	Unaffected rollouts.Group
 	Causes     []rollouts.Basis
 

@@ -70,8 +70,8 @@ func (s *state) moves(replicas int) []rollout.ScriptMove {
 	return append(out, s.podLossMoves(rollout.RoleStable, status.Stable)...)
 }
 
-// podLossMoves returns the moves that lose one or all pods of a version, and the move that restores
-// them.
+// podLossMoves returns the moves that make one or all pods of a version unready, and the move that
+// restores them.
 func (s *state) podLossMoves(role, version string) []rollout.ScriptMove {
 	var out []rollout.ScriptMove
 	rs, _ := s.machine().ReplicaSet(version)

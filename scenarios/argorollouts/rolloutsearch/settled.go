@@ -20,7 +20,7 @@ func (s *state) hadOppositeEffect(from *state, move rollout.ScriptMove) bool {
 }
 
 // isStuck reports whether the Rollout fails to reach its goal even after all timers fire and all
-// pods of the target version become ready. Lost pods of the version being replaced stay lost,
+// pods of the target version become ready. Unready pods of the version being replaced stay unready,
 // because their failure may be the reason for the update.
 func (s *state) isStuck() bool {
 	later := s.clone()

@@ -10,9 +10,9 @@ import (
 // state is a simulated Rollout between two moves of a script.
 type state struct {
 	sim *rollout.Simulation
-	// excused counts the pods that the script removed and that have not recovered. Their absence
-	// alone is not a violation. Likewise, after a scale-up, replicas keeps the old count until the
-	// new pods have had time to start.
+	// excused counts, by version, the pods that a move made unready and that have not recovered.
+	// Their absence alone is not a violation. Likewise, after a scale-up, replicas keeps the old
+	// count until the new pods have had time to start.
 	excused  map[string]int
 	replicas int
 	// aborted holds the versions that were aborted and not promoted since.
@@ -49,7 +49,8 @@ func (s *state) encode(to []byte) []byte {
 	return append(to, byte(s.replicas), byte(s.replicas>>8))
 }
 
-// effectiveReady returns the available pods of rs plus its excused ones.
+// effectiveReady returns the available pods of rs, plus those that a move deliberately made
+// unready.
 func (s *state) effectiveReady(rs *rollouts.ReplicaSet) int {
 	return rs.Available + min(s.excused[rs.Version], rs.Size-rs.Available)
 }

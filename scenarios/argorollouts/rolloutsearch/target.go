@@ -28,7 +28,7 @@ type SearchTarget struct {
 	Rules rollouts.Rules
 	Spec  rollouts.Spec
 	// Limits enables violations by ID and sets their limits. The values for ViolationStuck and
-	// ViolationOpposite are ignored.
+	// ViolationOppositeEffect are ignored.
 	Limits map[string]float64
 }
 

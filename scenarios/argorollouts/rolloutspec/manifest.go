@@ -33,17 +33,18 @@ type Manifest struct {
 
 // UserRollout is a Rollout read from a user's manifest or cluster.
 type UserRollout struct {
-	// Location is a source position such as "checkout.yaml:1". Name is such as "shop/checkout".
+	// Location is the Rollout's position in its file, such as "checkout.yaml:1". Name has the form
+	// "namespace/name".
 	Location string `json:"place"`
 	Name     string `json:"name"`
-	// Rollout is the object to create on the drill's cluster. Workload is the Deployment in its
-	// workloadRef, if any.
+	// Rollout is the object to create on the drill's cluster. ReferencedDeployment is the
+	// Deployment in its workloadRef, if any.
 	Rollout  json.RawMessage `json:"rollout"`
 	Workload json.RawMessage `json:"workload,omitempty"`
 	// Fields maps each parameter that the manifest set to its field path.
 	Fields map[string]string `json:"fields"`
-	// Notes describes what the parameters do not capture. Replaced describes how the created
-	// Rollout differs from the manifest.
+	// Notes describes the manifest settings that the scenario parameters do not capture.
+	// ReplacementNotes describes how the created Rollout differs from the manifest.
 	Notes    []string `json:"notes,omitempty"`
 	Replaced []string `json:"replaced,omitempty"`
 
@@ -231,8 +232,8 @@ func (r *manifestReader) noteReplaced(format string, args ...any) {
 // pods.
 func Read(f *manifest.Set, ro manifest.Object) (*ParsedRollout, error) { return read(f, ro, false) }
 
-// read implements Read. createsRollout is true if the drill creates the user's Rollout itself
-// instead of copying its values.
+// read implements ParseRollout. createsRollout is true if the drill creates the user's Rollout
+// itself instead of copying its values.
 func read(f *manifest.Set, ro manifest.Object, createsRollout bool) (*ParsedRollout, error) {
 	r := &ParsedRollout{manifestReader: manifestReader{manifests: f, from: ro,
 		UserRollout: &UserRollout{Location: ro.Location(), Name: qualifiedName(ro)}}}

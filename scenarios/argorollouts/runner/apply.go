@@ -20,7 +20,8 @@ import (
 
 type fields = map[string]any
 
-// ApplyMove applies the move of stop. It does not wait for the controller to react.
+// ApplyMove applies one simulated move to the cluster. It does not wait for the controller to
+// react.
 func (s *Executor) ApplyMove(ctx context.Context, stop rollouts.MoveResult) error {
 	defer func() { s.previousRow, s.lastMoveAt = stop.Row, s.Stage.Clock.Now() }()
 	if err := s.updateReadiness(ctx, stop.Move); err != nil {

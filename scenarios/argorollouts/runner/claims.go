@@ -45,8 +45,8 @@ func (p *RolloutPlan) NewClaim(id, sentence string, check judge.Check, rules ...
 	return judge.Claim{ID: id, Sentence: sentence, Basis: p.SourceRefs(rules...), Check: check}
 }
 
-// SequenceCheck returns a check that, within window, the named series takes exactly the values it
-// has in trace.
+// SequenceCheck returns a check that the recorded series named of takes the same values, within
+// window, as in the simulated trace.
 func (p *RolloutPlan) SequenceCheck(trace rollouts.Trace, window series.Window, of string) judge.Sequence {
 	return judge.Sequence{Of: of, Want: judge.Numbers(trace.Sequence(p.modelValue(of))...), Window: window}
 }
@@ -62,7 +62,7 @@ func (p *RolloutPlan) FinalValueClaim(id, sentence, of string, rules ...rollouts
 		judge.Final{Of: of, Want: series.Number(float64(p.modelValue(of)(p.Final()))), Window: p.DrillWindow()}, rules...)
 }
 
-// WeightsClaim claims the sequence of canary weights.
+// WeightsClaim claims that the canary weight takes exactly the simulated values, in order.
 func (p *RolloutPlan) WeightsClaim() judge.Claim {
 	out := p.SequenceClaim("weights", "the canary weight takes exactly these values, in this order", SeriesWeight)
 	out.Basis = p.WeightSourceRefs(p.Trace)
@@ -108,7 +108,8 @@ func (p *RolloutPlan) SizeRules() []rollouts.Rule {
 		rollouts.RuleScaleDown, rollouts.RuleIntermediate, rollouts.RuleDelaysAbort}
 }
 
-// StepIndexClaim claims the sequence of canary step indices.
+// StepIndexClaim claims that the Rollout's current step index takes exactly the simulated values,
+// in order.
 func (p *RolloutPlan) StepIndexClaim() judge.Claim {
 	return p.SequenceClaim("steps", "the step index takes exactly these values, in this order", SeriesStepIndex,
 		rollouts.RuleReset, rollouts.RuleAtDesired, rollouts.RuleWindowSkips)
@@ -159,7 +160,7 @@ func (p *RolloutPlan) promotionRules() []rollouts.Rule {
 }
 
 // ExposureCheck returns a check of the highest canary weight while version has fewer available pods
-// than spec.replicas, and of how many were available when that weight was set.
+// than spec.replicas. It also checks how many pods were available when that weight was set.
 func (p *RolloutPlan) ExposureCheck(version string) judge.Extremum {
 	weight, available, _ := p.MaxWeightWhile(version, p.Spec.Replicas)
 	out := judge.Extremum{Of: SeriesWeight, While: NewCondition(AvailableSeries(version), judge.Less, p.Spec.Replicas),
@@ -177,7 +178,7 @@ func NewCondition(of string, op judge.Op, n int) judge.Cond {
 
 // MaxSilence is the longest gap between CPU samples for which the controller still counts as alive.
 // CPU time is sampled every second and recorded only when it changes. An idle controller leaves
-// gaps of 2 to 4 s in the recordings in results/baselines.
+// gaps of 2 to 4 s (see results/baselines).
 const MaxSilence = 6 * time.Second
 
 // UnchangedClaim claims that the named series do not change during the final quiet period.

@@ -18,14 +18,14 @@ import (
 // Timeouts and idle periods. The timeouts only bound a run that goes wrong, and no claim depends on
 // them.
 const (
-	// moveLimit allows twice for the controller's retry backoff of 1 ms to 10 s
-	// (utils/queue/queue.go, v1.8.2).
+	// moveLimit is the timeout for one move. It covers two rounds of the controller's retry
+	// backoff, which ranges from 1 ms to 10 s (utils/queue/queue.go, v1.8.2).
 	moveLimit  = 25 * time.Second
 	setUpLimit = 60 * time.Second
 	// divergedLimit replaces moveLimit once an earlier state in the same step was not reached.
 	divergedLimit = 3 * time.Second
 	// idlePeriod is how long the Rollout must be unchanged before the next move. The controller can
-	// miss a write that races with one of its own; see driver.Driver.Still.
+	// miss a write that races with one of its own; see driver.Driver.WaitUnchanged.
 	idlePeriod = 500 * time.Millisecond
 	idleLimit  = 15 * time.Second
 	// idleBetweenPods is the idle period between two pods becoming ready. It can be shorter because
@@ -46,7 +46,7 @@ const (
 type Executor struct {
 	*RolloutPlan
 	Stage *driver.Driver
-	// SendOverride, if set, is called instead of Send.
+	// SendOverride, if set, is called instead of SendMove.
 	SendOverride func(context.Context, rollouts.MoveResult) error
 
 	// controllerVersion is the release of the running controller.
@@ -128,8 +128,8 @@ func (s *Executor) RunPhase(ctx context.Context, phase rollouts.ScriptPhase) (fi
 	return first
 }
 
-// runMove applies the move of stop, which must be an element of ahead, and waits until the
-// controller is idle in the predicted state.
+// runMove applies one move and waits until the controller is idle in the predicted state. ahead
+// lists the upcoming moves and must include this one.
 func (s *Executor) runMove(ctx context.Context, stop *rollouts.MoveResult, ahead []rollouts.MoveResult, limit time.Duration) error {
 	for &ahead[0] != stop {
 		ahead = ahead[1:]
@@ -167,8 +167,9 @@ func (s *Executor) runMove(ctx context.Context, stop *rollouts.MoveResult, ahead
 	return s.Stage.WaitUnchanged(ctx, Rollouts, still, idleLimit)
 }
 
-// waitForStop waits for the state of ahead[0] or for a later state that follows from time passing
-// alone, because a short-lived state can end before it is observed.
+// waitForStop waits for the state predicted for the first move in ahead. It also accepts a later
+// state that follows from time passing alone, because a short-lived state can end before it is
+// observed.
 func (s *Executor) waitForStop(ctx context.Context, ahead []rollouts.MoveResult, limit time.Duration) error {
 	n := 1
 	for ; n < len(ahead) && ahead[n].Move.Act == rollouts.ActElapse; n++ {

@@ -16,7 +16,8 @@ const (
 	MissingPods       = "missing-pods"
 	MissingPercent    = "missing-percent"
 	NoReadyPodTraffic = "to-nobody"
-	// Missing is an alias for MissingPods in some scenarios and for MissingPercent in others.
+	// Missing is a guard ID that means GuardMissingPods in some scenarios and
+	// GuardMissingPodsPercent in others.
 	Missing = "missing"
 )
 
@@ -25,8 +26,7 @@ const (
 	// OverloadLimit is 1.5 times a pod's normal load. A service that keeps a third of its capacity
 	// free at peak can sustain that for a while.
 	OverloadLimit = 1.5
-	// NoReadyPodTrafficLimit and MissingLimit allow no traffic without a ready pod, and no missing
-	// pod.
+	// By default, no traffic may go to a version without a ready pod, and no pod may be missing.
 	NoReadyPodTrafficLimit = 0
 	MissingLimit           = 0
 	// missingPercentLimit equals the default maxUnavailable of 25 %.
@@ -151,7 +151,7 @@ func (p *RolloutPlan) guardSeries(limits map[string]float64) (out []series.Defin
 
 // forEachLoad yields the traffic load in every intermediate state of the trace. Pod availability
 // changes first. A reconcile then updates the Services, the subsets and the weight (the weight
-// precedes the subsets if WeightFirst is set), and finally scales the ReplicaSets.
+// precedes the subsets if WeightWrittenBeforeSubsets is set), and finally scales the ReplicaSets.
 //
 // sure is false if a state may not occur on a real cluster: pods that one reconcile scales down may
 // outlive the routing update of a reconcile that follows immediately.

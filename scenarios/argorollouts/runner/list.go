@@ -35,8 +35,8 @@ func PlanFromMoves(on Environment, spec rollouts.Spec, quiet scenario.Duration, 
 	return out
 }
 
-// ReadyOneByOne returns moves that raise a version's ready pod count from from+1 to to, one pod at
-// a time.
+// ReadyOneByOne returns moves that make a version's pods ready one at a time. The version starts
+// with from ready pods and ends with to.
 func ReadyOneByOne(version string, from, to int) (out MoveList) {
 	for n := from + 1; n <= to; n++ {
 		out = append(out, rollouts.Ready(version, n))

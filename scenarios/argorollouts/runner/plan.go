@@ -24,7 +24,7 @@ type RolloutPlan struct {
 	rollouts.Simulation
 	// Versions lists the workload versions in the order of their first deployment.
 	Versions []string
-	// Quiet is how long nothing may change after the last move.
+	// Quiet is how long the Rollout must stay unchanged after the last move.
 	Quiet time.Duration
 	// Ramp is the interval between pods becoming ready in a simulation made with rollouts.NewDeployedSimulator.
 	// It is 0 otherwise.
@@ -37,7 +37,7 @@ type RolloutPlan struct {
 	// Guards lists the guards that are evaluated by default.
 	Guards GuardSet
 	Notes  []string
-	// NoOpMoves counts the script's moves that have nothing to act on.
+	// NoOpMoves counts the moves that have no effect because there is nothing for them to act on.
 	NoOpMoves int
 	// ValidationErr is set if the simulation shows that the parameters cannot be run.
 	ValidationErr error

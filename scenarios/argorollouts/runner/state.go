@@ -67,8 +67,8 @@ func (st observedState) diffCurrent(want *rollouts.Row) (d differences) {
 	return d
 }
 
-// diff compares the observed state with the prediction for stop. While no controller runs, it
-// compares only the ReplicaSets.
+// diff compares the observed state with the state predicted after a move. While no controller runs,
+// it compares only the ReplicaSets.
 func (st observedState) diff(p *RolloutPlan, stop *rollouts.MoveResult) (d differences) {
 	want, status := &stop.Row, &st.rollout.Status
 	for _, version := range p.Versions {
@@ -108,7 +108,7 @@ func (st observedState) diff(p *RolloutPlan, stop *rollouts.MoveResult) (d diffe
 	return d
 }
 
-// compareRouting records how the traffic routing differs from the prediction for stop.
+// compareRouting records how the traffic routing differs from the routing predicted after a move.
 func (d *differences) compareRouting(got *rollouts.World, stop *rollouts.MoveResult) {
 	want := &stop.Row
 	d.compare("active", got.ActiveService.Selector, want.Active)

@@ -112,8 +112,8 @@ func readyHalf(c *canary.Timeline, version string) rollouts.RolloutMove {
 	return rollouts.Ready(version, c.ReplicaSetOf(version).Size)
 }
 
-// checkUpgradePoint rejects parameters with which the update is not in the state that When requires
-// at the upgrade.
+// checkUpgradePoint rejects parameters with which the update is not in the state that
+// UpdateStateAtUpgrade requires at the upgrade.
 func (p *Params) checkUpgradePoint(c *canary.Timeline) {
 	s := c.Machine.Status()
 	rs := c.ReplicaSetOf(s.Current)
@@ -149,7 +149,7 @@ func addPendingMove(c *canary.Timeline, next rollouts.RolloutMove) {
 		c.RampUp("the rest of "+next.Version+" becomes ready", next.Version, next.Count)
 	case next.Act == rollouts.ActElapse:
 		c.AddPhase("abort delay", next)
-	// otherwise the update has restarted from its first step
+	// In any other case, the update has restarted from its first step.
 	case next.Act == rollouts.ActPromote, next.Act == rollouts.ActPass && c.Machine.Analysing():
 		c.AddPhase(string(next.Act), next)
 	}

@@ -28,7 +28,7 @@ type Params struct {
 	AbortDelay int `json:"abortScaleDownDelaySeconds" min:"-1" max:"60" unset:"-1" doc:"how long an aborted canary is kept; -1 leaves it unset (30 s, and with dynamicStableScale none)"`
 }
 
-// Values of Params.When.
+// Values of Params.UpdateStateAtUpgrade.
 const (
 	WhenPaused      = "paused"
 	WhenScaling     = "scaling"
@@ -37,13 +37,13 @@ const (
 	WhenRollingBack = "rolling-back"
 )
 
-// Values of Params.At.
+// Values of Params.StopPoint.
 const (
 	StopWhenIdle = "rest"
 	StopAtWrite  = "write"
 )
 
-// Values of Params.How.
+// Values of Params.StopMethod.
 const (
 	StopGracefully = "graceful"
 	StopByKill     = "kill"

@@ -18,8 +18,8 @@ import (
 // update.
 func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	s := &upgradeScript{Executor: runner.NewExecutor(p, st), p: p}
-	// install the newer CRDs first, as a cluster has them during any switch between the two
-	// releases
+	// Install the newer CRDs first, because a cluster has them during any switch between the two
+	// releases.
 	if scenario.IsNewerRelease(p.To, p.From) {
 		if err := st.RunStep(ctx, "CRDs of "+p.To, func(ctx context.Context) error { return st.Install(ctx, p.To) }); err != nil {
 			return err

@@ -6,7 +6,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 )
 
-// otherNamespace holds every second generated Rollout.
+// otherNamespace is the namespace of every second generated Rollout.
 const otherNamespace = "drill-other"
 
 type (

@@ -15,7 +15,8 @@ type Inventory struct {
 	// Digest identifies the manifests. A run fails if they changed after planning.
 	Digest  string           `json:"digest"`
 	Members []InventoryEntry `json:"members"`
-	// Problems, Unknown and LeftOut describe the documents that are not part of the run.
+	// Problems, UnknownDocuments and SkippedCount describe the manifest documents that are not part
+	// of the run.
 	Problems []manifest.Remark `json:"problems,omitempty"`
 	Unknown  []manifest.Remark `json:"unknown,omitempty"`
 	LeftOut  int               `json:"leftOut,omitempty"`

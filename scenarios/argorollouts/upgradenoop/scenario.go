@@ -110,7 +110,7 @@ type upgrade struct {
 	isRevert bool
 }
 
-// upgradeSequence returns the upgrade, followed by its reversal if Back is set.
+// upgradeSequence returns the upgrade, followed by its reversal if RevertAfterwards is set.
 func (p *Params) upgradeSequence() []upgrade {
 	out := []upgrade{{from: p.From, to: p.To}}
 	if p.Back {

@@ -7,8 +7,8 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 )
 
-// setupAnnotation holds a comma-separated list of what the script does to a Rollout before the
-// upgrade.
+// setupAnnotation holds a comma-separated list of the actions that prepare a Rollout before the
+// controller upgrade.
 const setupAnnotation = "reckon.dev/fate"
 
 // Values of setupAnnotation.
@@ -27,13 +27,13 @@ const (
 	setupTwin = "twin"
 )
 
-// rolloutSetup lists what the script does to a Rollout before the upgrade.
+// rolloutSetup lists the actions that prepare a Rollout before the controller upgrade.
 type rolloutSetup []string
 
 func (f rolloutSetup) has(word string) bool { return slices.Contains(f, word) }
 
-// setupOf returns the setup in the Rollout's annotation. Without one, the Rollout is updated and
-// then paused or promoted according to Params.Paused.
+// setupOf returns the preparation listed in the Rollout's annotation. Without one, the Rollout is
+// updated and then left paused or promoted, according to Params.KeepPaused.
 func (p *Params) setupOf(ro manifest.Object) rolloutSetup {
 	words := strings.FieldsFunc(ro.GetAnnotations()[setupAnnotation], func(r rune) bool { return r == ',' || r == ' ' })
 	switch {

@@ -56,8 +56,8 @@ func (s *objectCache) all(rec *recorder.Recorder) map[string]series.View {
 	return out
 }
 
-// await waits until every given Rollout satisfies is. It calls help, if not nil, for each one that
-// does not yet. It skips untestable and rejected Rollouts.
+// await waits until the predicate is holds for every given Rollout. It calls help, if not nil, for
+// each Rollout that does not satisfy it yet. It skips untestable and rejected Rollouts.
 func (s *upgradeScript) await(ctx context.Context, what string, members []InventoryEntry, is func(InventoryEntry,
 	*series.View) bool, help func(InventoryEntry, *series.View) error) error {
 	begin := s.st.Clock.Now()

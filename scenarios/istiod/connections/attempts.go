@@ -52,11 +52,12 @@ func (f MeshParams) attemptsTo(name string, all []series.Attempt) []connmodel.At
 	return append(refused, admitted...)
 }
 
-// splitAdmissionDelay separates the delay caused by istiod's request limit, which the model
-// simulates itself, from the machine's delays before and after it. A replica admits one stream per
+// splitAdmissionDelay separates the delay caused by istiod's request limit from the machine's
+// delays before and after it. The model simulates the limit itself: a replica admits one stream per
 // interval. A CPU-starved replica handles streams in any order, so the nth admission is paired with
-// the nth response. It also reaches the limiter late: as late as the responses allow, but no later
-// than a rejection at that time took, since rejections wait only for the machine.
+// the nth response. Such a replica also consults its rate limiter late. That delay is taken to be
+// as long as the responses allow, but no longer than a rejection took at that time, because
+// rejections wait only for the machine.
 func (f MeshParams) splitAdmissionDelay(admitted []connmodel.Attempt, refusals connmodel.Timeline) {
 	slices.SortStableFunc(admitted, func(a, b connmodel.Attempt) int { return cmp.Compare(a.At+a.Accepted, b.At+b.Accepted) })
 	interval := time.Duration(float64(time.Second) / f.EffectiveRequestLimit())

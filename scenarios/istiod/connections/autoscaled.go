@@ -193,8 +193,8 @@ func (p *AutoscaledParams) autoscale(ctx context.Context, st *driver.Driver) err
 		autoscaling.DiscoveryTimeout, autoscaling.IsStableAt(p.Replicas))
 }
 
-// storm raises the metric for StormFor and then resets it. It scales istiod to follow the HPA until
-// the replica count is back to the initial one.
+// storm raises the HPA's metric for StormDuration and then resets it. It scales istiod to follow
+// the HPA until the replica count is back to the initial one.
 func (p *AutoscaledParams) storm(ctx context.Context, st *driver.Driver, readings autoscaling.ExternalMetricsStub) error {
 	if err := readings.SetLoad(ctx, p.Storm*p.Replicas); err != nil {
 		return err
@@ -298,7 +298,8 @@ func (p *AutoscaledParams) predict(in scenario.Input) (judge.Prediction, error) 
 // connection count is Poisson distributed.
 type unusedReplicasCheck struct {
 	fleet MeshParams
-	// nominal holds each new replica's probability of staying unused, with nominal times.
+	// nominal holds each new replica's probability of getting no connection, with assumed startup
+	// times.
 	nominal []float64
 }
 
@@ -317,8 +318,8 @@ func (u unusedReplicasCheck) Expected() []series.Value { return judge.Floats(u.n
 
 func (unusedReplicasCheck) Series() []string { return nil }
 
-// unusedProbabilities returns each new replica's probability of getting no connection, with nominal
-// times.
+// unusedProbabilities returns each new replica's probability of getting no connection, with assumed
+// startup times.
 func (p *AutoscaledParams) unusedProbabilities() []float64 {
 	there := p.scaleInTime() - autoscaling.SyncPeriod/2 - NominalStartTime
 	return slices.Repeat([]float64{noConnectionProbability(p.MeshParams, there, p.peakReplicas())}, p.peakReplicas()-p.Replicas)

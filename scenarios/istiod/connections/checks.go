@@ -71,8 +71,8 @@ func (c curveCheck) compare(observed []connmodel.Observation, bands *connmodel.B
 
 func (c curveCheck) format(v float64) string { return fmt.Sprintf("%.3g", v/c.scale) }
 
-// rareOneIn is the threshold for rare results: one that occurs in more than 1 of this many model
-// runs is accepted.
+// rareOneIn sets the threshold for rare results. A result is accepted if it occurs more often than
+// once in this many simulated runs.
 const rareOneIn = 500
 
 // scalarCheck compares one number from the run with its distribution over the model's runs.
@@ -190,7 +190,7 @@ func (l lifetimeCheck) Eval(set *series.Set) (judge.Finding, error) {
 			l.replay.endedWithReplica(set.Mesh, c) {
 			continue
 		}
-		// The age starts sometime between the accept and the first response.
+		// The connection's age starts between its acceptance and its first response.
 		lower, upper, n = min(lower, c.Admission+c.Age()), max(upper, c.Age()), n+1
 	}
 	switch overdue := l.overdue(set); {

@@ -60,7 +60,7 @@ func (k ClaimBuilder) Prediction(limits map[string]float64, n NominalRun) judge.
 }
 
 // SteadyClaims returns the claims about connection lifetimes and about the steady state before the
-// action.
+// scenario changes istiod's replicas.
 func (k ClaimBuilder) SteadyClaims() []judge.Claim {
 	f := connmodel.ProxyPool{Connections: k.fleet.Connections, Replicas: k.fleet.Replicas, Lifetime: k.fleet.Lifetime()}
 	out := []judge.Claim{{
@@ -79,8 +79,8 @@ func (k ClaimBuilder) SteadyClaims() []judge.Claim {
 			fmt.Sprintf("%.2f 1/s", f.ReconnectRate()), connmodel.RuleSteadyRate))
 }
 
-// SpreadClaim claims that the connection imbalance (CoV) follows the model from step from until the
-// end of the run.
+// SpreadClaim claims that the imbalance of connections per replica (their coefficient of variation)
+// follows the model. It covers the run from the step named from until the end.
 func (k ClaimBuilder) SpreadClaim(from, predicted string, rules ...connmodel.Rule) judge.Claim {
 	return k.curveClaim("spread", "how uneven the connections are follows the model's course", connmodel.CoV, series.CoVName, percent,
 		series.Window{From: from, To: StepWatch}, predicted, k.withRoutingRules(rules, connmodel.RuleBand)...)
@@ -104,8 +104,8 @@ func (k ClaimBuilder) curveClaim(id, sentence string, m connmodel.Metric, name s
 		Check: curveCheck{replay: k.replay, metric: m, series: name, scale: scale, window: w, predicted: predicted}}
 }
 
-// EvenAgainClaim claims that the connections rebalance when the model's do, measured from the start
-// of step since.
+// EvenAgainClaim claims that the connections take as long to rebalance as the model predicts. Time
+// is measured from the start of the step named since.
 func (k ClaimBuilder) EvenAgainClaim(since, predicted string, rules ...connmodel.Rule) judge.Claim {
 	return judge.Claim{ID: "even-again", Sentence: "the connections are as even again as chance makes them when the model's are",
 		Basis: basis(k.withRoutingRules(rules, connmodel.RuleEven)...),
@@ -114,7 +114,7 @@ func (k ClaimBuilder) EvenAgainClaim(since, predicted string, rules ...connmodel
 }
 
 // evenAgainTime returns the time of the first of five consecutive balanced samples, like
-// connmodel.SimulatedRun.Even.
+// connmodel.SimulatedRun.RebalancedAt.
 func (r *replay) evenAgainTime(set *series.Set) (float64, string, int) {
 	cov, err := set.Get(series.CoVName)
 	if err != nil {

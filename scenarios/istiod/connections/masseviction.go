@@ -18,7 +18,7 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// Values of MassEvictionParams.How.
+// Values of MassEvictionParams.RemovalMethod.
 const (
 	HowKill      = "kill"
 	HowTerminate = "terminate"
@@ -114,7 +114,7 @@ func (p *MassEvictionParams) evict(ctx context.Context, st *driver.Driver) error
 	return err
 }
 
-// removalMethod maps How to the method for pods or for local processes.
+// removalMethod maps the RemovalMethod parameter to the method for pods or for local processes.
 func (p *MassEvictionParams) removalMethod(on cluster.Capabilities) string {
 	if on.Has(cluster.Kubelet) {
 		return map[string]string{HowKill: ForceDelete, HowTerminate: GracefulDelete, HowEvict: EvictionAPI}[p.How]

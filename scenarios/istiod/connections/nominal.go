@@ -13,8 +13,8 @@ import (
 // 2 to 3 s on an idle machine, 4 to 5 s on a busy one, and up to 10 s when twenty started at once.
 const NominalStartTime = 3 * time.Second
 
-// nominalRuns is small because the nominal simulation serves only for display and for the script's
-// duration. The judge runs the model again.
+// nominalRuns is the number of simulated runs before a drill starts. It is small because they serve
+// only for display and to estimate the duration; the judge runs the model again.
 const nominalRuns = 100
 
 // horizon returns how long to simulate after the last event: one connection lifetime plus the
@@ -23,15 +23,17 @@ func (f MeshParams) horizon() time.Duration { return f.Lifetime().Longest() + lo
 
 const longestBackOff = 30 * time.Second
 
-// NominalRun is the result of simulating a scenario with nominal startup times.
+// NominalRun is the result of simulating a scenario in which every replica takes NominalStartTime
+// to become Ready.
 type NominalRun struct {
 	bands *connmodel.Bands
 	worst guardPeaks
-	// actionAt is the time of the scenario's action in the simulation.
+	// actionAt is the simulated time at which the scenario changes istiod's replicas.
 	actionAt time.Duration
 }
 
-// SimulateNominal runs the model for events whose times are relative to the scenario's action.
+// SimulateNominal runs the connection model. Event times are relative to the moment at which the
+// scenario changes istiod's replicas.
 func (f MeshParams) SimulateNominal(events []connmodel.Event) (NominalRun, error) {
 	plan := connmodel.SimulationPlan{Replicas: f.Replicas, Lifetime: f.Lifetime(), Start: connmodel.Equilibrium,
 		RequestLimit: f.EffectiveRequestLimit(), Gap: connmodel.EnvoyGap}
@@ -57,8 +59,8 @@ func (f MeshParams) SimulateNominal(events []connmodel.Event) (NominalRun, error
 // FinalState returns the model's replicas and connections at the end.
 func (n NominalRun) FinalState() connmodel.ProxyPool { return n.bands.Plan.FinalPool() }
 
-// SettleTime returns how long after the last event the connections are balanced and all displaced
-// proxies have reconnected, in 99 % of runs. ok is false if that is beyond the horizon.
+// SettleTime returns how long after the last event 99 % of the simulated runs have balanced
+// connections and no disconnected proxy. ok is false if that is beyond the simulated period.
 func (n NominalRun) SettleTime() (d time.Duration, ok bool) {
 	even, ok := n.bands.Even.Quantile(0.99)
 	d = time.Duration(even * float64(time.Second))
@@ -68,8 +70,8 @@ func (n NominalRun) SettleTime() (d time.Duration, ok bool) {
 	return d - n.bands.Plan.LastEventAt(), ok
 }
 
-// SettleTime returns how long to observe after the last event: until the model rebalances, or two
-// connection lifetimes if it does not within the horizon.
+// SettleTime returns how long to observe after the last event. That is until the simulated
+// connections rebalance, or two connection lifetimes if they do not within the simulated period.
 func (f MeshParams) SettleTime(events []connmodel.Event) time.Duration {
 	if n, err := f.SimulateNominal(events); err == nil {
 		if d, ok := n.SettleTime(); ok {
@@ -79,7 +81,8 @@ func (f MeshParams) SettleTime(events []connmodel.Event) time.Duration {
 	return 2 * f.Lifetime().Longest()
 }
 
-// EvenText describes how long after the action the connections are balanced again.
+// EvenText describes how long the connections take to rebalance after the scenario changes istiod's
+// replicas.
 func (n NominalRun) EvenText() string { return n.formatRange(n.bands.Even, n.actionAt) }
 
 // OutageTexts describes the median and the longest time without a control plane.
@@ -99,7 +102,8 @@ func (n NominalRun) formatRange(s connmodel.Sample, from time.Duration) string {
 	return fmt.Sprintf("%.1f to %.1f s", low-from.Seconds(), high-from.Seconds())
 }
 
-// SpreadText describes the CoV's peak, its time and its final value.
+// SpreadText describes the connection imbalance (coefficient of variation): its peak, the time of
+// the peak, and its final value.
 func (n NominalRun) SpreadText() string {
 	peak, at := 0.0, n.actionAt
 	for _, b := range n.bands.Curve(connmodel.CoV) {
@@ -111,8 +115,8 @@ func (n NominalRun) SpreadText() string {
 		100*n.FinalState().BaselineCoV())
 }
 
-// RateText describes the steady reconnect rate and the median peak of the next reconnect wave,
-// which starts no earlier than wave after the action.
+// RateText describes the steady reconnect rate and the median peak of the next reconnect wave. wave
+// is the earliest start of that wave, measured from the change to istiod's replicas.
 func (n NominalRun) RateText(wave time.Duration) string {
 	peak, at := 0.0, n.actionAt
 	for _, b := range n.bands.Curve(connmodel.Connects) {
@@ -161,7 +165,7 @@ func (n NominalRun) Table(title string) judge.Table {
 	return t
 }
 
-// tableRows is the approximate number of rows in that table.
+// tableRows is the approximate number of rows in the report's timeline table.
 const tableRows = 24
 
 // rowInterval returns the time between table rows, a multiple of sampleInterval.
@@ -171,8 +175,8 @@ func (n NominalRun) rowInterval() time.Duration {
 	return max(1, span/tableRows/sampleInterval) * sampleInterval
 }
 
-// EquilibriumRows returns FormulaTable rows for the steady-state reconnect rate and the CoV of
-// random placement. when is appended to the label of the second.
+// EquilibriumRows returns two FormulaTable rows: the steady-state reconnect rate, and the imbalance
+// that random choice alone causes. when is appended to the label of the second row.
 func EquilibriumRows(f connmodel.ProxyPool, when string) (rate, chance [2]string) {
 	return [2]string{"reconnects in equilibrium", fmt.Sprintf("%.2f 1/s", f.ReconnectRate())},
 		[2]string{"CoV that chance alone makes" + when, fmt.Sprintf("%.1f ± %.1f %%", 100*f.BaselineCoV(), 100*f.BaselineCoVStdDev())}

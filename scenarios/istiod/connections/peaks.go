@@ -9,12 +9,12 @@ import (
 
 // guardPeaks holds the predicted peak of each guard's series.
 type guardPeaks struct {
-	without float64 // percent of the proxies
-	hottest float64 // highest connection count over the mean
+	without float64 // percentage of proxies without a control plane
+	hottest float64 // connections of the busiest replica divided by the mean
 }
 
 const (
-	// worstRuns is the number of model runs whose median gives the peaks.
+	// worstRuns is the number of simulated runs whose median gives each guard's predicted peak.
 	worstRuns = 51
 	// peakSampleInterval is the sampling interval. Shorter spikes do not count as peaks.
 	peakSampleInterval = 100 * time.Millisecond

@@ -15,11 +15,13 @@ import (
 )
 
 const (
-	// runs is the number of model runs per verdict. It is enough for clear passes and failures, but
-	// not to locate the 99.9 % limit, which is then the second largest value. For steady-rate that
-	// gave 3.7 to 3.9 standard deviations, against 4.3 with 30,000 runs.
+	// runs is the number of simulated runs per verdict. It is enough for clear passes and failures,
+	// but too few to locate the 99.9 % limit, which is then the second largest value. For the claim
+	// steady-rate, that limit was 3.7 to 3.9 standard deviations, compared with 4.3 from 30,000
+	// runs.
 	runs = 1000
-	// preciseRuns is the number of runs for borderline results. Ten of them exceed the limit.
+	// preciseRuns is the number of simulated runs used to recheck a borderline result. Ten of them
+	// lie beyond the 99.9 % limit.
 	preciseRuns = 10_000
 	// seed is fixed so that verdicts are reproducible.
 	seed = 1
@@ -118,9 +120,9 @@ func (r *replay) compareWithRecheck(at comparison) (judge.Finding, error) {
 	return f, err
 }
 
-// mismatchStatus returns the status of a claim that does not match the model. It is broken, unless
-// a slow machine or chance could explain it. A run has eight such claims, so up to 1 % of runs miss
-// one even if the model is right.
+// mismatchStatus returns the status of a claim that does not match the model. The claim is broken,
+// unless a slow machine or chance could explain the mismatch. A run has eight statistical claims,
+// so up to 1 % of runs miss one even if the model is right.
 func (r *replay) mismatchStatus(chance bool, why string) (judge.Status, string) {
 	var longest time.Duration
 	for _, a := range r.bands.Plan.Attempts {

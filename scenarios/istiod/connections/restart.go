@@ -89,7 +89,8 @@ func (p *RestartParams) events() []connmodel.Event {
 // restart has passed.
 func (p *RestartParams) settleTime() time.Duration { return p.Lifetime().Longest() + echoTail }
 
-// echoTail extends that wave by the time the proxies needed to reconnect during the restart.
+// echoTail extends the wait for the next reconnect wave by the time that the proxies needed to
+// reconnect during the restart.
 const echoTail = 25 * time.Second
 
 // runScript replaces all replicas and observes for one connection lifetime.

@@ -20,19 +20,21 @@ const (
 // Action is the change that a scenario makes to istiod, run as its own script step.
 type Action struct {
 	Step string
-	// Do starts the change. It need not wait for replicas; the next step does.
+	// Do starts the change to istiod. It need not wait for the replicas to become Ready; the next
+	// step does.
 	Do func(ctx context.Context, st *driver.Driver) error
 	// Replicas is the number of replicas after the change.
 	Replicas int
-	// SettleTime is how long the model then takes to rebalance.
+	// SettleTime is how long the simulated connections take to rebalance after the change.
 	SettleTime time.Duration
 }
 
-// StepReady is the step that waits for the replicas to be Ready after the action.
+// StepReady is the step that waits for istiod's replicas to be Ready after the scenario has changed
+// them.
 const StepReady = "replicas get ready"
 
-// Script starts istiod and the proxies, runs the action, and observes until the connections should
-// be balanced again.
+// Script starts istiod and the proxies, applies the given change to istiod, and observes until the
+// connections should be balanced again.
 func (f MeshParams) Script(ctx context.Context, st *driver.Driver, s Action) error {
 	cp := st.ControlPlane
 	watch := f.Watch.Std()
@@ -57,8 +59,9 @@ func (f MeshParams) Script(ctx context.Context, st *driver.Driver, s Action) err
 	return cp.Disconnect(ctx)
 }
 
-// Expected estimates the script's duration with nominal startup times. It omits half of the ramp, a
-// few seconds, because the estimate is part of the plan hash that pipelines pin.
+// Expected estimates how long a run takes with assumed replica startup times. It is a few seconds
+// short, because it omits half of the proxies' ramp-up. Correcting that would change the plan hash
+// that pipelines pin.
 func (f MeshParams) Expected(settled time.Duration) time.Duration {
 	watch := f.Watch.Std()
 	if watch == 0 {

@@ -48,7 +48,7 @@ func (p *Params) buildPrediction(in scenario.Input) (judge.Prediction, error) {
 // measurements.
 type memoryLaws map[memmodel.Quantity]memmodel.Regression
 
-// predict builds the prediction. It includes memory claims only if laws is not nil.
+// predict builds the prediction. It includes memory claims only if laws holds fitted regressions.
 func (p *Params) predict(limits map[string]float64, laws memoryLaws) judge.Prediction {
 	out := judge.Prediction{
 		Model: ModelName, Definitions: definitions(), Chart: chart(),
@@ -83,7 +83,7 @@ func (p *Params) connected(id, sentence, step string) judge.Claim {
 			Window: series.Window{From: step, To: step}}}
 }
 
-// committedLaws fits the laws to the measurements committed to the repository.
+// committedLaws fits the memory regressions to the measurements committed to the repository.
 func committedLaws() (memoryLaws, error) {
 	all, err := memmodel.Measurements()
 	if err != nil {
@@ -104,8 +104,8 @@ func fitLaws(all []memmodel.Measurement) (memoryLaws, error) {
 	return out, nil
 }
 
-// memoryClaims compares measured memory with the laws' prediction intervals. With a request or
-// memory limit on istiod, peaks have only an upper bound.
+// memoryClaims compares measured memory with the regressions' prediction intervals. If istiod has a
+// request limit or a memory limit, peaks have only an upper bound.
 func (p *Params) memoryClaims(laws memoryLaws) []judge.Claim {
 	claim := func(id, sentence string, q memmodel.Quantity, of, step string, basis ...string) judge.Claim {
 		in := laws[q].Predict(p.load(), judge.DefaultLevel)
@@ -171,7 +171,8 @@ func (p *Params) notes() []string {
 // confidence is the confidence level of the intervals shown in tables.
 const confidence = 0.95
 
-// tables returns the predicted memory for these parameters, and the laws' coefficients.
+// tables returns report tables of the predicted memory for these parameters and of the regression
+// coefficients.
 func (p *Params) tables(laws memoryLaws) []judge.Table {
 	names := memmodel.TermNames()
 	terms := judge.Table{Title: "the laws, with intervals at 95 %",

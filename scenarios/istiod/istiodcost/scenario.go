@@ -13,7 +13,7 @@ import (
 	"reckon.dev/reckon/scenarios/istiod/connections"
 )
 
-// Values of Params.Scope, which selects the Services that proxies receive.
+// Values of Params.ServiceVisibility, which selects the Services that proxies receive.
 const (
 	// ScopeAll sends every Service in the mesh, as without a Sidecar resource.
 	ScopeAll = "all"
@@ -68,7 +68,7 @@ func (p *Params) validate(map[string]string) error {
 func (p *Params) services() int { return (p.Endpoints + p.PerService - 1) / p.PerService }
 
 // endpointsOf returns the number of endpoints of a Service. The last may have fewer than
-// PerService.
+// EndpointsPerService.
 func (p *Params) endpointsOf(service int) int {
 	return min(p.PerService, p.Endpoints-service*p.PerService)
 }
@@ -85,8 +85,8 @@ func (p *Params) load() memmodel.Load {
 	return l
 }
 
-// isUnconstrained reports whether istiod runs as it did when the laws were measured: admitting all
-// proxies at once, with no memory limit.
+// isUnconstrained reports whether istiod runs as it did in the measurements behind the memory
+// model: admitting all proxies at once, with no memory limit.
 func (p *Params) isUnconstrained() bool {
 	return p.Limit == 0 && p.RequestLimit >= unlimitedRequestRate
 }

@@ -23,7 +23,7 @@ const (
 	StepBurstHeap = "live heap after the burst"
 )
 
-// The replicas: the second takes over from the first.
+// The two istiod replicas. The proxies move to the second when the first is removed.
 const (
 	first  = "istiod-0"
 	second = "istiod-1"
@@ -48,7 +48,8 @@ const (
 	sampleDelay = 3 * time.Second
 )
 
-// errUnexpectedReplicas is an error because the series select replicas by name.
+// errUnexpectedReplicas reports replicas with unexpected names. The run cannot continue, because
+// the series select replicas by name.
 var errUnexpectedReplicas = errors.New("the replicas of istiod are not istiod-0 and istiod-1")
 
 // runScript uses one fresh istiod for the ramp and the push, and another for the burst, because a

@@ -67,9 +67,10 @@ func (k claimBuilder) checkProcs(set *series.Set, in series.Interval) (judge.Fin
 }
 
 const (
-	// Admissions are counted over at most maxSpan, and over at most countedFraction of the proxies,
-	// because the last ones are in backoff. minSpan is the shortest span that distinguishes
-	// adjacent GOMAXPROCS values, whose rates differ by 20 to 25 %.
+	// These bounds choose the time span over which admitted connections are counted. It lasts at
+	// most maxSpan and covers at most countedFraction of the proxies, because the last ones are in
+	// backoff. minSpan is the shortest span that distinguishes adjacent GOMAXPROCS values, whose
+	// rates differ by 20 to 25 %.
 	maxSpan         = 5 * time.Second
 	minSpan         = 3 * time.Second
 	countedFraction = 0.6

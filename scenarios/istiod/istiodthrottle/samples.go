@@ -20,7 +20,7 @@ const (
 	procs        = "gomaxprocs"
 )
 
-// Series that are computed from them.
+// Series that are computed from the recorded series.
 const (
 	useRate        = "cpu.use.rate"
 	throttledShare = "cpu.throttled.share"

@@ -14,7 +14,7 @@ import (
 	"reckon.dev/reckon/scenarios/istiod/connections"
 )
 
-// Values of Params.Procs: GOMAXPROCS is set by the Helm chart or by the Go runtime.
+// Values of Params.GOMAXPROCSSource: GOMAXPROCS is set by the Helm chart or by the Go runtime.
 const (
 	ProcsFromChart   = "chart"
 	ProcsFromRuntime = "runtime"

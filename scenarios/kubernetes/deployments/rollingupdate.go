@@ -10,7 +10,8 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Values of the "meanwhile" parameter, which selects a second change during the update.
+// Values of RollingUpdateParams.ChangeDuringUpdate, which selects a second change during the
+// update.
 const (
 	DuringUpdateNothing  = "nothing"
 	DuringUpdateScale    = "scale"

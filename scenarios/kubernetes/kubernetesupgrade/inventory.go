@@ -13,8 +13,8 @@ type Inventory struct {
 	// Digest identifies the manifests. A run fails if they have changed since it was planned.
 	Digest  string            `json:"digest"`
 	Objects []InventoryObject `json:"members"`
-	// Problems lists the documents that could not be read. Skipped counts the objects that are not
-	// part of the run.
+	// Problems lists the documents that could not be read. SkippedCount counts the objects that are
+	// not part of the run.
 	Problems []manifest.Remark `json:"problems,omitempty"`
 	Skipped  int               `json:"leftOut,omitempty"`
 }

@@ -13,7 +13,7 @@ import (
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
-// GuardDisturbed names the guard on pods that are deleted only because of the upgrade.
+// GuardPodsDeletedByUpgrade names the guard on pods that are deleted only because of the upgrade.
 const (
 	GuardDisturbed = "disturbed"
 	guardSentence  = "pods that end by the change of the control plane alone"

@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// adoptionWindow is the part of the action adopt that the claims cover.
+// adoptionWindow is the part of a pod adoption run that the claims cover.
 var adoptionWindow = series.Window{From: StepCreateForeignPod, To: workload.StepQuiet}
 
 // addAdoptionClaims claims that a ReplicaSet owns exactly the pods that its selector matches.

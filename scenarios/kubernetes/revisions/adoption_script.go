@@ -16,7 +16,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Step names of the action adopt.
+// Names of the steps that test pod adoption (ActionAdopt).
 const (
 	StepCreateForeignPod = "create a pod with the template's labels"
 	StepCreateStrayPod   = "create a pod that the selector matches"
@@ -26,7 +26,7 @@ const (
 // RoleLabel marks the pods that the script creates or modifies. No selector uses it.
 const RoleLabel = "reckon.dev/role"
 
-// Values of RoleLabel. RoleForeign and RoleStray are also the pods' names.
+// Values of RoleLabel. RoleWithoutTemplateHash and RoleOwnerless are also the pods' names.
 const (
 	RoleForeign  = "foreign"  // has the template's labels, but no pod-template-hash
 	RoleStray    = "stray"    // matches the ReplicaSet's selector, but has no owner

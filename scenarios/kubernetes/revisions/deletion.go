@@ -13,7 +13,8 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Time windows of the action delete: after the deletion, and after the Deployment is created again.
+// Time windows for testing a Deployment's deletion: after the deletion, and after the Deployment is
+// created again.
 var (
 	deletionWindow   = series.Window{From: StepDelete, To: workload.StepQuiet}
 	recreationWindow = series.Window{From: workload.StepLivenessCheck, To: workload.StepLivenessCheck}
@@ -110,8 +111,8 @@ func (k claimBuilder) deletionOrderClaim() judge.Claim {
 // ownershipCounts counts the Deployment, its ReplicaSets and their pods at one moment.
 type ownershipCounts struct {
 	deployments, sets, free int
-	parents                 int // ReplicaSets of v2, which has the pods
-	live, existing          int // its non-terminating pods, and all pods
+	parents                 int // ReplicaSets of v2, the version that has the pods
+	live, existing          int // non-terminating pods, and all pods
 	first                   *ownershipCounts
 }
 

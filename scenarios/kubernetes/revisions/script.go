@@ -12,7 +12,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Step names of the actions undo and undo-to.
+// Names of the steps that test kubectl rollout undo (ActionUndo and ActionUndoTo).
 const (
 	StepUpdateToV3 = "update to v3"
 	StepUndo       = "undo"

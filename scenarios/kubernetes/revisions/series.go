@@ -27,8 +27,8 @@ func ReplicaSetStateOf(version string) string { return "replicaset." + version }
 // RevisionHistoryOf names the series of the former revision numbers of a version's ReplicaSet.
 func RevisionHistoryOf(version string) string { return "past." + version }
 
-// NonTerminatingOf names the series that counts a role's non-terminating pods. OwnedOf names the
-// series that counts those controlled by a ReplicaSet.
+// NonTerminatingOf names the series that counts a role's non-terminating pods. OwnedPodsSeries
+// names the series that counts those controlled by a ReplicaSet.
 func NonTerminatingOf(role string) string { return "alive." + role }
 func OwnedOf(role string) string          { return "owned." + role }
 

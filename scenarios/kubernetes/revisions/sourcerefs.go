@@ -27,7 +27,7 @@ const (
 	waiting      source = "waiting"      // foreground deletion propagates to dependents
 	blocking     source = "blocking"     // the finalizer is removed once no dependent blocks
 	orphaning    source = "orphaning"    // orphaning first removes the owner references
-	orphaned     source = "orphaned"     // and then removes the owner's finalizer
+	orphaned     source = "orphaned"     // after orphaning, the owner's finalizer is removed
 	oldOnly      source = "oldOnly"      // only old ReplicaSets are cleaned up
 	afterRollout source = "afterRollout" // cleanup runs when the rollout is complete
 	byRevision   source = "byRevision"   // sorted by revision, creation time and name

@@ -26,8 +26,9 @@ func DefaultSearchLimits() map[string]float64 {
 	return map[string]float64{workload.OutageGuard: 0, workload.Shortfall: 0, FaultStuck: 0}
 }
 
-// A Search looks for scripts that cause faults. Params must be validated parameters of either
-// scenario. With two Kubernetes Releases, it looks for faults that only the second one has.
+// A Search looks for sequences of moves that cause faults. Params must be validated parameters of
+// the deployment or statefulset scenario. If Releases lists two Kubernetes releases, it looks for
+// faults that only the second one has.
 type Search struct {
 	Params   any
 	Releases []string
@@ -43,8 +44,8 @@ type FaultKind struct {
 
 // Run tries all scripts with up to the given number of moves, or stops when ctx ends.
 func (s Search) Run(ctx context.Context, moves int) explore.Result[string, FaultKind] {
-	// A state is stored as the script that leads to it, since scripts are short and fast to
-	// simulate again.
+	// A state is stored as the sequence of moves that leads to it, because those sequences are
+	// short and fast to simulate again.
 	type state struct {
 		script []string
 		form   string

@@ -17,7 +17,7 @@ var statefulSetSeries = []string{
 	workload.SpecObserved, workload.CurrentRevision, workload.UpdateRevision,
 }
 
-// Offsets of those series within a state.
+// Offsets of the StatefulSet's series within one recorded state.
 const (
 	atReplicas = iota
 	atPartition
@@ -88,8 +88,8 @@ func (w *actionChecker) observeStatefulSet(v []series.Value) error {
 	return w.checker.Observe(statefulset.Event{Kind: statefulset.SetChanged, Set: &set})
 }
 
-// podState is a parsed value of the workload.PodStateAt series. An empty version means that there
-// is no pod.
+// podState is a parsed value of the series named by workload.PodStateAt. An empty version means
+// that there is no pod.
 type podState struct {
 	version                            string
 	ready, terminating, failed, byHand bool

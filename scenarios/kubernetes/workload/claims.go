@@ -77,7 +77,7 @@ func (k ClaimBuilder) MaxPodsClaim(upper int, window series.Window) judge.Claim 
 // MinAvailableClaims claims that the number of available pods never falls below lower, according to
 // both the ReplicaSets' status and the pods themselves.
 func (k ClaimBuilder) MinAvailableClaims(lower int, window series.Window) []judge.Claim {
-	if lower == 0 { // such a claim could never fail
+	if lower == 0 { // a lower bound of 0 could never be violated
 		return nil
 	}
 	return []judge.Claim{
@@ -89,9 +89,10 @@ func (k ClaimBuilder) MinAvailableClaims(lower int, window series.Window) []judg
 	}
 }
 
-// ExistingPodsClaim bounds the number of pods, including terminating ones. These do not count
-// against maxSurge, so a rolling update can reach upper + old pods. Only Recreate waits for
-// terminating pods, and only until their containers have exited; a real pod exists a little longer.
+// ExistingPodsClaim claims an upper bound on the number of pods, including terminating ones.
+// Terminating pods do not count against maxSurge, so a rolling update can have upper + old pods.
+// Only Recreate waits for terminating pods, and only until their containers have exited; a real pod
+// exists a little longer.
 func (k ClaimBuilder) ExistingPodsClaim(upper, old int, window series.Window) judge.Claim {
 	if k.Deployment.Strategy == Recreate && k.on.Has(cluster.Kubelet) {
 		return k.bound("existing", "no more pods than replicas run at any time, terminating ones included",
@@ -199,8 +200,8 @@ func (k ClaimBuilder) RevisionClaims(window series.Window, revisions map[string]
 	return out
 }
 
-// SteadyStateClaim claims that the Deployment stays unchanged for d after the script, while the
-// controller is alive.
+// SteadyStateClaim claims that the Deployment stays unchanged for d after the scenario's last
+// change, while the controller is alive.
 func (k ClaimBuilder) SteadyStateClaim(d time.Duration) judge.Claim {
 	of := []string{TotalDesired, Progressing, Revision}
 	for _, v := range k.Versions {
@@ -212,8 +213,8 @@ func (k ClaimBuilder) SteadyStateClaim(d time.Duration) judge.Claim {
 	return QuietClaim(of, d)
 }
 
-// QuietClaim claims that the given series of a workload stay unchanged for d after the script,
-// while its controller is alive.
+// QuietClaim claims that the given series of a workload stay unchanged for d after the scenario's
+// last change, while its controller is alive.
 func QuietClaim(of []string, d time.Duration) judge.Claim {
 	return judge.Claim{
 		ID: "quiet", Sentence: "nothing moves after the end, and the controller answers when it is asked afterwards",
@@ -269,7 +270,7 @@ func (k ClaimBuilder) PodBoundsTable(sizes ...int) judge.Table {
 	return t
 }
 
-// TraceTable shows the model's canonical run, with one row per event.
+// TraceTable returns a report table of one simulated rollout, with one row per event.
 func (k ClaimBuilder) TraceTable(trace deployment.Trace) judge.Table {
 	t := judge.Table{Title: "one run of the model, the pods becoming available one by one", Head: []string{"event"}}
 	for _, v := range k.Versions {
@@ -368,7 +369,8 @@ func (k ClaimBuilder) AlwaysZeroClaim(id, sentence, of string, window series.Win
 	}}
 }
 
-// DelayClaim bounds the time from the series from reaching 1 to the series to reaching 1.
+// DelayClaim claims that the delay between two events lies between low and high. The events are the
+// moments at which the series named from and to reach 1.
 func (k ClaimBuilder) DelayClaim(id, sentence, from, to string, low, high time.Duration, window series.Window,
 	rules ...deployment.Rule) judge.Claim {
 	one := func(of string) judge.Cond {

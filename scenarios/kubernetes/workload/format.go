@@ -41,7 +41,8 @@ func (w FormattedCheck) formatSequence(text string) string {
 	return strings.Join(values, arrow)
 }
 
-// FormatBool returns a formatter that prints zero for 0 and one for 1.
+// FormatBool returns a formatter that prints the text zero for the value 0, and the text one for
+// the value 1.
 func FormatBool(zero, one string) func(value string) string {
 	return func(value string) string {
 		switch value {

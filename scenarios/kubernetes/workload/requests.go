@@ -80,7 +80,7 @@ const (
 
 // RequestLoss is the predicted effect of an update on requests.
 type RequestLoss struct {
-	// Min and Max bound the number of failed requests.
+	// Min and MaxFailed bound the number of failed requests.
 	Min, Max int64
 	// Outage is the minimum time during which no pod serves requests. Zero means that there may be
 	// no outage.
@@ -124,10 +124,10 @@ func (p ServingParams) safeShutdownDelay() time.Duration {
 	return staleRouteTime
 }
 
-// maxStaleRouteTime returns how long requests may be routed to a pod that no longer accepts them. A
-// single replica is deleted as soon as its successor is available. Without minReadySeconds,
-// kube-proxy has just added the successor and waits for minSyncPeriod before it removes the old
-// pod. With a long enough minReadySeconds, it does not have to wait.
+// maxStaleRouteTime returns how long requests may be routed to a pod that no longer accepts them.
+// With a single replica, the old pod is deleted as soon as the new one is available. Without
+// minReadySeconds, kube-proxy has then just added the new pod, so it waits for minSyncPeriod before
+// it removes the old one. A long enough minReadySeconds avoids that wait.
 func maxStaleRouteTime(d DeploymentParams) time.Duration {
 	soonest := deployment.Rules{}.AvailableBounds(d.MinReadySeconds).NotBefore // the same in every release
 	if d.Replicas == 1 && soonest >= staleRouteTime {

@@ -43,7 +43,8 @@ type scalingChecker struct {
 	last     []series.Value
 }
 
-// Offsets of one version's values within a state. They follow replicas and template.
+// Offsets of one version's values within a recorded state. These values come after the Deployment's
+// replicas and template.
 const (
 	atSets = iota
 	atSpecReplicas

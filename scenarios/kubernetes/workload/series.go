@@ -29,7 +29,8 @@ const (
 // then updates observedGeneration, it is still alive.
 const LivenessCheckLabel = "reckon.dev/asked"
 
-// Names of time series. Per-version series are named by functions, such as DesiredReplicasOf("v1").
+// Names of time series. Per-version series are named by functions, such as
+// DesiredReplicasSeries("v1").
 const (
 	Replicas           = "replicas"    // spec.replicas of the Deployment
 	Template           = "template"    // version of its pod template

@@ -12,8 +12,8 @@ import (
 // ManualDeletionLabel marks a pod that the script deletes, as opposed to a controller.
 const ManualDeletionLabel = "reckon.dev/deleted-by-hand"
 
-// Names of StatefulSet series, in addition to Replicas, Template, LivenessConfirmed, Ready and
-// Existing.
+// Names of StatefulSet series. StatefulSets also use SeriesSpecReplicas, SeriesTemplateVersion,
+// SeriesControllerAlive, SeriesReadyPods and SeriesExistingPods.
 const (
 	Partition            = "partition"       // updateStrategy.rollingUpdate.partition
 	StoredMaxUnavailable = "maxUnavailable"  // maxUnavailable as the API server stored it
@@ -31,8 +31,9 @@ const (
 	Unset = "unset"
 )
 
-// PodStateAt, VersionAt and NonTerminatingAt name the series of one ordinal: its pod's full state,
-// its pod's version, and 1 while it has a pod that is not terminating.
+// PodStateAt, OrdinalVersionSeries and OrdinalHasLivePodSeries name the series of one StatefulSet
+// ordinal. They record the pod's full state, its version, and 1 while the ordinal has a
+// non-terminating pod.
 func PodStateAt(ordinal int) string       { return fmt.Sprintf("pod.%d", ordinal) }
 func VersionAt(ordinal int) string        { return fmt.Sprintf("version.%d", ordinal) }
 func NonTerminatingAt(ordinal int) string { return fmt.Sprintf("live.%d", ordinal) }

@@ -33,7 +33,7 @@ var PodMetrics = MetricsAPIStub{
 	Manifest: "workload/podmetrics.yaml", Kind: schema.GroupVersionKind{Group: "metrics.k8s.io", Version: "v1beta1", Kind: "PodMetrics"},
 }
 
-// NewPodMetrics returns a PodMetrics object for pod. The usage map holds a quantity for each
+// NewPodMetrics returns a PodMetricsStub object for pod. The usage map holds a quantity for each
 // resource.
 func NewPodMetrics(pod *corev1.Pod, at time.Time, usage map[string]any) *unstructured.Unstructured {
 	object := PodMetrics.NewObject(pod.Namespace, pod.Name)

@@ -22,11 +22,11 @@ const HPAs = "horizontalpodautoscalers.autoscaling"
 // Names of the HPA's time series.
 const (
 	DesiredReplicas = "desired" // status.desiredReplicas
-	ScalingActive   = "active"  // condition ScalingActive as status/reason
+	ScalingActive   = "active"  // condition SeriesScalingActive as status/reason
 	Heartbeat       = "pulse"   // the heartbeat counter that the HPA last read
 )
 
-// ValidMetricFound is the value of the ScalingActive series for a working HPA.
+// ValidMetricFound is the value of the SeriesScalingActive series for a working HPA.
 const ValidMetricFound = "True/ValidMetricFound"
 
 // Definitions defines the HPA's series; pulse extracts the heartbeat counter from a metric. The
@@ -47,8 +47,8 @@ func DefineSeries(name, doc string, value func(*series.View) (series.Value, bool
 	return series.Definition{Name: name, Doc: doc, Object: &series.FromObject{Resource: HPAs, Value: value}}
 }
 
-// MetricValue returns a function that reads the first entry of status.currentMetrics that the given
-// function accepts.
+// MetricValue returns a function that reads a value from an HPA's status.currentMetrics. It uses
+// the first entry that the function of accepts.
 func MetricValue(of func(series.CurrentMetric) (text string, ok bool)) func(*series.View) (series.Value, bool) {
 	return func(v *series.View) (series.Value, bool) {
 		for _, m := range v.Status.CurrentMetrics {

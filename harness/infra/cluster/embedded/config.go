@@ -56,7 +56,7 @@ type Config struct {
 
 	// Root is the directory that holds all clusters of a user. Required.
 	Root string
-	// Binaries are all required.
+	// Binaries holds the paths of the control plane programs. Every path is required.
 	Binaries Binaries
 	// Versions maps components to versions for the cluster's metadata. A version that the running
 	// component reports takes precedence.

@@ -20,7 +20,8 @@ type Provider struct {
 // Name returns "kind".
 func (p *Provider) Name() string { return providerName }
 
-// RunSetUp ensures that the engine has the node image. It returns ErrNoImage if none is available.
+// RunSetUp ensures that the engine has the node image. It returns ErrNoNodeImage if none is
+// available.
 func (p *Provider) RunSetUp(ctx context.Context) error {
 	cfg, err := p.Config.complete()
 	if err != nil {

@@ -26,8 +26,8 @@ type DeployConfig struct {
 	// WatchNamespace is the namespace whose Rollouts the controller reconciles. It is created if
 	// missing. Empty means Namespace.
 	WatchNamespace string
-	// Image must be present on every node and run as a non-root user (see User). Its binary must
-	// not be patched to listen on loopback, because the kubelet probes the pod's address (see
+	// Image must be present on every node and run as a non-root user (see RunAsUser). Its binary
+	// must not be patched to listen on loopback, because the kubelet probes the pod's address (see
 	// toolchain.Request.SkipEdits).
 	Image string
 	// Assets is the directory with this version's manifests.

@@ -17,7 +17,7 @@ const (
 	Drain OnTerm = "drain"
 	// Exit exits immediately and drops requests in flight.
 	Exit OnTerm = "exit"
-	// Linger keeps serving for Config.Linger and then drains.
+	// Linger keeps serving for Config.LingerDuration and then drains.
 	Linger OnTerm = "linger"
 )
 

@@ -214,7 +214,8 @@ func (r routes) add(list []*route.Route) {
 	}
 }
 
-// weights returns the share of each of the action's targets, in percent.
+// weights returns the percentage of traffic that an Envoy route action sends to each of its
+// targets.
 func weights(action *route.RouteAction) map[string]float64 {
 	out := map[string]float64{}
 	if name := target(action.GetCluster()); name != "" {

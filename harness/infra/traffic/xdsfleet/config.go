@@ -51,7 +51,7 @@ import (
 type Config struct {
 	// Client is the name in the recording.
 	Client string
-	// Proxies is the initial number of proxies. First is the ID of the first one.
+	// Proxies is the initial number of proxies. FirstProxyID is the ID of the first one.
 	Proxies, First int
 	// Istiod is the host:port of plaintext xDS. If empty, each connection picks a Ready replica.
 	Istiod string
@@ -67,8 +67,8 @@ type Config struct {
 	// first connection after a random remaining lifetime, which staggers ages as in a long-running
 	// mesh.
 	Synchronized bool
-	// Age and Grace must match istiod's settings. Lifetimes are drawn from 0.9 to 1.1 times Age,
-	// plus Grace unless CloseOnGoAway is set.
+	// Age and ConnectionAgeGrace must match istiod's settings. Lifetimes are drawn from 0.9 to 1.1
+	// times MaxConnectionAge, plus ConnectionAgeGrace unless CloseOnGoAway is set.
 	Age, Grace time.Duration
 	// CloseOnGoAway makes proxies disconnect on GOAWAY. By default they wait for istiod to close
 	// the connection, as pilot-agent does.

@@ -11,7 +11,7 @@ type Picker interface {
 	Pick(random *rand.Rand) (name, addr string, ok bool)
 }
 
-// service is a Picker for a Service address, where kube-proxy chooses the replica.
+// service is a ReplicaPicker for a Service address, where kube-proxy chooses the replica.
 type service string
 
 func (s service) Pick(*rand.Rand) (name, addr string, ok bool) { return "", string(s), true }

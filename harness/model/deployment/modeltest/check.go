@@ -9,7 +9,7 @@ import (
 	"reckon.dev/reckon/harness/model/deployment"
 )
 
-// state is one run of a case.
+// state holds the model's state while one test case runs.
 type state struct {
 	c        Case
 	machine  *deployment.Machine
@@ -17,7 +17,7 @@ type state struct {
 	envelope deployment.Envelope
 	history  *deployment.History
 	removed  []deployment.Revision
-	err      error // of the last undo
+	err      error // error of the last undo
 }
 
 func newState(c Case) *state {

@@ -7,7 +7,7 @@ import (
 	"reckon.dev/reckon/harness/model/deployment"
 )
 
-// settleLimit is far above what any case needs.
+// settleLimit caps the controller steps after one move. It is far above what any test case needs.
 const settleLimit = 50_000
 
 // compileMove parses a move; known is false if the line is a check. After a move, the controllers
@@ -64,7 +64,7 @@ func arguments(words []string, minimum, maximum int) error {
 	return nil
 }
 
-// readyOption reads "ready=3" or "ready=all"; none is all.
+// readyOption parses the option "ready=3" or "ready=all". The default is all.
 func readyOption(words []string) (int, error) {
 	if len(words) == 0 || words[0] == "ready=all" {
 		return deployment.NoLimit, nil
@@ -137,7 +137,8 @@ func compileHistory(words []string) (runFunc, error) {
 	return nil, fmt.Errorf("unknown line %q (known: rollout, update, finish, cleanup, pause, resume, undo, revisions, removed, error, no-error)", words[0])
 }
 
-// revisions is "2:v2 3:v1*" with a star at the current one, or "none".
+// revisions formats the list as "2:v2 3:v1*", where * marks the current revision, or returns
+// "none".
 func revisions(list []deployment.Revision) string {
 	var out []string
 	for _, r := range list {

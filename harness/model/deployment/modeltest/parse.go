@@ -8,7 +8,8 @@ import (
 	"reckon.dev/reckon/harness/model/deployment"
 )
 
-// Case is one "at" block, with the Deployment spec declared before it.
+// Case is one test case of a corpus file, with the Deployment spec that the file declares before
+// it.
 type Case struct {
 	*corpustest.Block[*state]
 	Spec deployment.Spec
@@ -68,7 +69,7 @@ func (p *parser) begin(block *corpustest.Block[*state], words []string) (Case, e
 	return c, nil
 }
 
-// option is a word after "at KIND": a setting, or else a ReplicaSet.
+// option parses one word of a test case's first line, which is either a setting or a ReplicaSet.
 func (c *Case) option(word string) (err error) {
 	key, value, _ := strings.Cut(word, "=")
 	switch {

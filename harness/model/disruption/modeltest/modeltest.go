@@ -13,8 +13,8 @@ import (
 	"reckon.dev/reckon/harness/model/disruption"
 )
 
-// RunCorpus runs every *.test file of a folder, one subtest for a case. A folder without
-// cases fails.
+// RunCorpus runs each case of the *.test files in dir as a subtest. It fails the test if there are
+// no cases.
 func RunCorpus(t *testing.T, dir string) {
 	t.Helper()
 	corpustest.RunDir(t, dir, Parse, func(c Case) {
@@ -26,7 +26,7 @@ func RunCorpus(t *testing.T, dir string) {
 	})
 }
 
-// Case is one "at" block: a computation and its expected results.
+// Case is one test case of a corpus file: a computation and its expected results.
 type Case struct {
 	*corpustest.Block[map[string]string]
 	results resultsFunc

@@ -8,21 +8,21 @@ import (
 	"time"
 )
 
-// Attempt is one observed attempt to connect to a replica. Its durations depend on the machine.
-// They exclude the wait for the rate limiter, which the model simulates.
+// Attempt is one observed attempt of a proxy to connect to an istiod replica. Its durations depend
+// on the machine. They exclude the wait for istiod's rate limiter, which the model simulates.
 type Attempt struct {
 	Replica int
 	At      time.Duration
-	// Accepted is the time from At until the replica accepted the connection. The connection's age
-	// starts then.
+	// Accepted is the time from the start of the attempt until the replica accepted the connection.
+	// The connection's age counts from that moment.
 	Accepted time.Duration
 	// LimiterDelay is the time from acceptance until the replica consults its rate limiter. The
 	// limiter has a burst of 1, so capacity unused in the meantime is lost.
 	LimiterDelay time.Duration
 	// Refusal is how long the proxy takes to learn that the rate limiter rejected the stream.
 	Refusal time.Duration
-	// Admitted is when the stream was admitted, and FirstResponse how long the first response then
-	// took. A CPU-starved replica responds to its admitted streams in bursts.
+	// Admitted is when the rate limiter admitted the stream, and FirstResponseDelay is how long the
+	// first response then took. A CPU-starved replica responds to its admitted streams in bursts.
 	Admitted, FirstResponse time.Duration
 }
 

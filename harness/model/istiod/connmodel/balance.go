@@ -2,11 +2,12 @@ package connmodel
 
 import "math"
 
-// EvenReadings is how many consecutive readings, one second apart, must be even before the pool
-// counts as balanced. Readings within one connection age are correlated, so one is not enough.
+// EvenReadings is how many consecutive readings, one second apart, must be within
+// BalancedCoVThreshold before the connections count as balanced. One reading is not enough, because
+// readings within one connection age are correlated.
 const EvenReadings = 5
 
-// ProxyPool is a set of proxy connections, each to a uniformly chosen replica.
+// ProxyPool is a set of proxy connections, each to an istiod replica chosen uniformly at random.
 type ProxyPool struct {
 	Connections int
 	Replicas    int // Ready replicas
@@ -21,8 +22,9 @@ func (f ProxyPool) ReconnectRate() float64 {
 	return float64(f.Connections) / f.Lifetime.Mean().Seconds()
 }
 
-// BaselineCoV returns the CoV that random choice alone causes: sqrt((k-1)/N) for k replicas and N
-// connections. It is 0 for at most one replica or no connections.
+// BaselineCoV returns the coefficient of variation (CoV) of connections per replica that random
+// choice alone causes: sqrt((replicas-1)/connections). It is 0 for at most one replica or no
+// connections.
 func (f ProxyPool) BaselineCoV() float64 {
 	if f.Replicas <= 1 || f.Connections <= 0 {
 		return 0
@@ -38,19 +40,21 @@ func (f ProxyPool) BaselineCoVStdDev() float64 {
 	return f.BaselineCoV() / math.Sqrt(2*float64(f.Replicas-1))
 }
 
-// EvenThreshold returns the highest CoV that counts as even: the baseline plus two standard
-// deviations. A multiple of the baseline would be too tight for few replicas.
+// EvenThreshold returns the highest coefficient of variation (CoV) that counts as balanced:
+// BaselineCoV plus two standard deviations. A multiple of the baseline would be too strict for few
+// replicas.
 func (f ProxyPool) EvenThreshold() float64 { return f.BaselineCoV() + 2*f.BaselineCoVStdDev() }
 
 // MaxOverMean returns the expected ratio of the busiest replica's connections to the mean in a
 // balanced pool. It is 1 if imbalance is impossible.
 func (f ProxyPool) MaxOverMean() float64 { return 1 + largestOf(f.Replicas)*f.BaselineCoV() }
 
-// EffectiveReplicas returns how many of k replicas effectively carry the load at the given CoV.
+// EffectiveReplicas returns how many of k replicas effectively carry the load if their connection
+// counts have the coefficient of variation cov.
 func EffectiveReplicas(k int, cov float64) float64 { return float64(max(k, 0)) / (1 + cov*cov) }
 
-// Unevenness returns the CoV and the max-to-mean ratio of the Ready replicas' connection counts.
-// Without replicas or connections, ok is false.
+// Unevenness returns the coefficient of variation and the max-to-mean ratio of the connection
+// counts per replica. ok is false if there are no replicas or no connections.
 func Unevenness(counts []int) (cov, maxOverMean float64, ok bool) {
 	var n, squares, largest int64
 	for _, c := range counts {

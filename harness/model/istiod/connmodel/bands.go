@@ -7,15 +7,16 @@ import (
 	"time"
 )
 
-// Metric selects the value of a Reading for which bands are computed.
+// Metric names a quantity that the simulation measures at every reading, such as the number of
+// connections.
 type Metric string
 
-// The metrics.
+// The metrics that the simulation measures.
 const (
-	CoV         Metric = "CoV"         // a ratio
-	MaxOverMean Metric = "max/mean"    // a ratio
+	CoV         Metric = "CoV"         // coefficient of variation of connections per replica
+	MaxOverMean Metric = "max/mean"    // connections of the busiest replica divided by the mean
 	Connects    Metric = "connects/s"  // new streams per second since the previous reading
-	Connected   Metric = "connections" // on Ready replicas
+	Connected   Metric = "connections" // connections on Ready replicas
 )
 
 const (
@@ -50,26 +51,26 @@ func (m Metric) of(r Reading, since float64) float64 {
 type Bands struct {
 	Plan SimulationPlan
 	Runs int
-	// Timing is how early or late an observer may see an event. It matters when the request limit
-	// fixes the connection rate, because the runs then vary less than this error.
+	// Timing is how early or late an observer may record an event. It matters when istiod's request
+	// limit fixes the connection rate, because the simulated runs then vary less than this error.
 	Timing time.Duration
 
-	Even          Sample // seconds from time 0; see SimulatedRun.Even
-	LastOrphan    Sample // seconds until the last orphan reconnects; missing if none exists or one never does
+	Even          Sample // seconds from time 0; see SimulatedRun.RebalancedAt
+	LastOrphan    Sample // seconds until the last displaced proxy reconnects; missing if there is none or one never does
 	Connects      Sample // streams opened after time 0
 	Refusals      Sample
-	Unserved      Sample // orphans without a replica at the last reading
-	OutageMedian  Sample // median seconds that a run's orphans are disconnected; missing if half never reconnect
-	OutageP99     Sample // seconds, 99th percentile of the same
-	OutageHighest Sample // longest outage in seconds; missing when LastOrphan is
+	Unserved      Sample // displaced proxies still disconnected at the last reading
+	OutageMedian  Sample // median seconds that displaced proxies are disconnected; missing if half never reconnect
+	OutageP99     Sample // 99th percentile of the seconds that displaced proxies are disconnected
+	OutageHighest Sample // longest disconnection in seconds; missing when SecondsToLastReconnect is
 
 	// values holds each metric's values, indexed by reading*Runs + run.
 	values map[Metric][]float32
 }
 
-// Simulate runs the plan many times, each with its own seed. It needs at least 100 runs. Tolerances
-// are 99.9 % quantiles: on average, one from 1,000 runs rejects twice as often as it should, and
-// one from 10,000 runs 10 % more often.
+// Simulate runs the plan the given number of times, at least 100, each with its own seed. More runs
+// give more accurate tolerances, which are 99.9 % quantiles. On average, a tolerance from 1,000
+// runs rejects twice as often as it should, and one from 10,000 runs 10 % more often.
 func Simulate(ctx context.Context, plan SimulationPlan, runs int, seed uint64) (*Bands, error) {
 	if runs < minRuns {
 		return nil, fmt.Errorf("%d runs: at least %d are needed for a band", runs, minRuns)

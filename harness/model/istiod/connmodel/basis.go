@@ -13,7 +13,7 @@ type Basis = sourceref.Basis
 // Rule identifies one formula of the model.
 type Rule string
 
-// The modelled rules.
+// The formulas that the connection model implements.
 const (
 	RuleLifetime       Rule = "lifetime"
 	RuleSteadyRate     Rule = "steadyRate"
@@ -63,7 +63,7 @@ func (l Formula) String() string {
 	return out
 }
 
-// Source describes the code of istiod that the models of istiod were written from.
+// Source names the Istio source code that the istiod models are based on.
 const Source = "Istio 1.31 of August 2026"
 
 // IsReviewedVersion reports whether the models were written from, or compared with, that version of

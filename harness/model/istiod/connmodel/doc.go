@@ -8,10 +8,10 @@
 // server's maximum connection age or its replica stops. A connection whose replica has left is
 // called an orphan.
 //
-//	life := connmodel.Lifetime{Age: 15 * time.Minute, Grace: connmodel.WaitsForCut}
-//	loss := connmodel.MassLoss{Connections: 862, Replicas: 24, Lost: 19, Replacements: 19, Lifetime: life}
+//	life := connmodel.Lifetime{MaxConnectionAge: 15 * time.Minute, Grace: connmodel.WaitsForCut}
+//	loss := connmodel.MassLoss{Connections: 862, Replicas: 24, LostReplicas: 19, Replacements: 19, Lifetime: life}
 //	loss.PeakCoV()  // 1.95, once the replacements are Ready
-//	loss.DeadTime() // 13m41s: almost no connection moves until then
+//	loss.TimeBeforeRebalancing() // 13m41s: almost no connection moves until then
 //
 //	bands, err := connmodel.Simulate(ctx, plan, 1000, 1)
 //	outcome, err := bands.Check(connmodel.CoV, observed)

@@ -33,8 +33,8 @@ type Remark struct {
 // connections in all, left within 90 seconds. Two scale-outs ran with connection ages of 15 and 30
 // minutes. The data comes from gauges scraped every 15 s.
 type Incident struct {
-	Loss                      MassLoss // Carriers is derived from the observed peak
-	Peak                      float64  // CoV
+	Loss                      MassLoss // ReplicasTakingReconnects is derived from the observed peak
+	Peak                      float64  // highest coefficient of variation of connections per replica
 	LastOrphan                time.Duration
 	Short, Long               ScaleOut      // connection ages of 15 and 30 minutes
 	ShortSteady, LongSteady   ProxyPool     // pools whose reconnects were counted

@@ -18,11 +18,11 @@ const (
 // jitter is the maximum fraction by which grpc-go shortens or lengthens the connection age.
 const jitter = 0.1
 
-// A Lifetime is how long a connection lives: Age*U(1-jitter, 1+jitter) + Grace, drawn once
-// for each connection.
+// A Lifetime describes how long a proxy's connection to istiod lasts: MaxConnectionAge with a
+// uniform random jitter, plus Grace. The jitter is drawn once for each connection.
 type Lifetime struct {
 	Age   time.Duration // keepaliveMaxServerConnectionAge; 0 means unlimited, as in grpc-go
-	Grace time.Duration // WaitsForCut or ClosesOnGoAway
+	Grace time.Duration // GraceUntilServerCloses or GraceIfClosingOnGoAway
 }
 
 // Validate rejects negative durations. It also rejects ages under a second, for which the delays

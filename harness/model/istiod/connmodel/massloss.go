@@ -5,17 +5,17 @@ import (
 	"time"
 )
 
-// MassLoss describes several replicas leaving at time 0, with replacements that become Ready later.
-// The orphaned connections move to the survivors within seconds. They are then all new, so the
-// imbalance lasts until they reach their maximum age.
+// MassLoss describes several istiod replicas leaving at time 0, with replacements that become Ready
+// later. Their proxies reconnect to the surviving replicas within seconds. Those connections are
+// all new, so the imbalance lasts until they reach their maximum age.
 type MassLoss struct {
 	Connections  int
-	Replicas     int // Ready before the loss
+	Replicas     int // Ready replicas before the loss
 	Lost         int
 	Replacements int
-	ReadyAfter   time.Duration // until the replacements are Ready
-	// Carriers is how many replicas the orphans chose among. 0 means the survivors; set it higher
-	// if some replacements were Ready in time.
+	ReadyAfter   time.Duration // time from the loss until the replacements are Ready
+	// Carriers is the number of replicas that the displaced proxies can reconnect to. 0 means the
+	// surviving replicas; set it higher if some replacements were Ready in time.
 	Carriers float64
 	Lifetime Lifetime
 }
@@ -36,7 +36,7 @@ func (m MassLoss) Validate() error {
 	return m.Lifetime.Validate()
 }
 
-// Survivors is how many replicas stay.
+// Survivors returns the number of replicas that are not lost.
 func (m MassLoss) Survivors() int { return max(0, m.Replicas-m.Lost) }
 
 // FinalPool returns the pool after the replacements are Ready.
@@ -52,11 +52,12 @@ func (m MassLoss) SurvivingFraction() float64 {
 	return float64(m.Survivors()) / float64(m.Replicas)
 }
 
-// Orphans is how many connections are expected to lose their replica.
+// Orphans returns the expected number of connections that lose their replica.
 func (m MassLoss) Orphans() float64 { return (1 - m.SurvivingFraction()) * float64(m.Connections) }
 
-// Reconnects returns how many reconnects the loss causes. If all replicas leave at once, each
-// orphan reconnects once. If they leave one by one, an orphan can lose its new replica too.
+// Reconnects returns how many reconnects the loss of replicas causes. If all replicas leave at
+// once, each displaced proxy reconnects once. If they leave one by one, a proxy can lose its new
+// replica too.
 func (m MassLoss) Reconnects() (atOnce, oneByOne float64) {
 	for left := m.Survivors() + 1; left <= m.Replicas; left++ {
 		oneByOne += float64(m.Connections) / float64(left)
@@ -64,8 +65,8 @@ func (m MassLoss) Reconnects() (atOnce, oneByOne float64) {
 	return m.Orphans(), oneByOne
 }
 
-// carriers returns how many replicas receive the orphans. Without survivors these are the
-// replacements, which are assumed to become Ready together.
+// carriers returns how many replicas the displaced proxies reconnect to. If no replica survives,
+// these are the replacements, which are assumed to become Ready together.
 func (m MassLoss) carriers() float64 {
 	switch {
 	case m.Carriers > 0:
@@ -85,8 +86,8 @@ func (m MassLoss) stayed(t time.Duration) float64 {
 	return m.Lifetime.Unmoved(t - m.ReadyAfter)
 }
 
-// Unmoved returns the fraction of connections that have not yet chosen among all replicas, assuming
-// that the orphans reconnected at time 0.
+// Unmoved returns the fraction of connections that, at time t, have not reconnected since all
+// replicas became Ready. It assumes that the displaced proxies reconnected at time 0.
 func (m MassLoss) Unmoved(t time.Duration) float64 {
 	return (1-m.SurvivingFraction())*m.Lifetime.Alive(t) + m.SurvivingFraction()*m.stayed(t)
 }
@@ -100,25 +101,25 @@ func (m MassLoss) CoV(t time.Duration) float64 {
 	return excess(m.Unmoved(t), m.carriers(), m.FinalPool())
 }
 
-// DeadTime returns the minimum time that a reconnected orphan stays on its replica, or false for an
-// unlimited lifetime.
+// DeadTime returns the minimum time that a displaced proxy stays on the replica it reconnected to.
+// It returns false if connections never expire.
 func (m MassLoss) DeadTime() (time.Duration, bool) {
 	return m.Lifetime.Shortest(), !m.Lifetime.IsUnlimited()
 }
 
-// RebalanceTime returns how long after the last orphan reconnects every connection has been
-// replaced, or false for an unlimited lifetime.
+// RebalanceTime returns how long it takes, after the last displaced proxy reconnects, until every
+// connection has been replaced. It returns false if connections never expire.
 func (m MassLoss) RebalanceTime() (time.Duration, bool) {
 	return m.Lifetime.Longest(), !m.Lifetime.IsUnlimited()
 }
 
-// DeadRate returns the reconnects per second during DeadTime, which all come from the survivors'
-// original connections.
+// DeadRate returns the reconnects per second before the displaced proxies' new connections start to
+// expire. They all come from the surviving replicas' original connections.
 func (m MassLoss) DeadRate() float64 { return m.SurvivingFraction() * m.FinalPool().ReconnectRate() }
 
-// WaveRate returns the orphans' reconnects per second in the first wave, on top of DeadRate. It is
-// 0 for an unlimited lifetime. See Lifetime.Wave for the timing and Lifetime.Harmonic for the
-// damping.
+// WaveRate returns the additional reconnects per second when the displaced proxies' new connections
+// first expire. It is 0 if connections never expire. See Lifetime.ReconnectWaveInterval for the
+// timing and Lifetime.WaveDampingFactor for the damping.
 func (m MassLoss) WaveRate() float64 {
 	if m.Lifetime.IsUnlimited() {
 		return 0
@@ -137,9 +138,9 @@ func (m MassLoss) Plan(how Departure) SimulationPlan {
 	}
 }
 
-// AdmissionTime returns how long the survivors need to admit all orphans, ignoring back-off. limit
-// is in new streams per second per replica; 0 means unlimited and returns 0. ok is false if there
-// is a limit but no survivor.
+// AdmissionTime returns how long the surviving replicas need to admit all displaced proxies,
+// ignoring back-off. limit is in new streams per second per replica; 0 means unlimited and returns
+// 0. ok is false if there is a limit but no surviving replica.
 func (m MassLoss) AdmissionTime(limit float64) (d time.Duration, ok bool) {
 	rate, limited := AdmissionRate(m.Survivors(), limit)
 	switch {

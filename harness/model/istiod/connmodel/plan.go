@@ -23,20 +23,21 @@ const (
 	Together Start = "together"
 )
 
-// A BackOff has full jitter: a client that is refused waits between 0 and Base, uniformly,
-// and twice as long with every further refusal, up to Cap.
+// A BackOff is an exponential retry delay with full jitter. After its first refusal, a client waits
+// a random time between 0 and Base. The upper bound doubles with every further refusal, up to Cap.
 type BackOff struct{ Base, Cap time.Duration }
 
 // EnvoyGap is the longest that a proxy waits before it reconnects: Envoy's initial back-off.
 const EnvoyGap = 500 * time.Millisecond
 
-// EnvoyBackOff returns Envoy's back-off after a rejected attempt, which starts at twice EnvoyGap.
+// EnvoyBackOff returns Envoy's back-off after a rejected attempt, which starts at twice
+// EnvoyMaxReconnectDelay.
 func EnvoyBackOff() BackOff { return BackOff{2 * EnvoyGap, 30 * time.Second} }
 
 // SimulationPlan describes a pool's initial state and the events to simulate.
 type SimulationPlan struct {
-	Connections  int // at time 0, spread over the Ready replicas
-	Replicas     int // Ready at 0, numbered from 0
+	Connections  int // number at time 0, spread over the Ready replicas
+	Replicas     int // number that are Ready at time 0; they are numbered from 0
 	Lifetime     Lifetime
 	Start        Start
 	Events       []Event         // in any order
@@ -44,8 +45,8 @@ type SimulationPlan struct {
 	BackOff      BackOff         // defaults to EnvoyBackOff
 	Gap          time.Duration   // maximum delay before a client reconnects, drawn uniformly
 	Readings     []time.Duration // ascending; a reading includes events at the same time
-	// Rules route new connections. The first entry applies from time 0. Without rules, a connection
-	// chooses among the Ready replicas.
+	// Rules lists the versions of kube-proxy's rules that route new connections. The first applies
+	// from time 0. If the list is empty, a connection chooses among the Ready replicas.
 	Rules []ServiceRules
 	// Attempts holds observed connection attempts, in any order. A simulated attempt takes as long
 	// as the observed attempt to the same replica with the nearest start time. Its first response
@@ -54,7 +55,8 @@ type SimulationPlan struct {
 	Attempts []Attempt
 }
 
-// An Event changes the replicas or the connections. Make one with Leave, Ready or Arrive.
+// An Event changes the replicas or the connections during a simulation. Create events with
+// ReplicaLeaveEvents, ReplicaReadyEvents or ConnectionArrivalEvents.
 type Event struct {
 	At          time.Duration
 	Kind        EventKind
@@ -75,23 +77,23 @@ const (
 	ConnectionsArrive EventKind = "arrive"
 )
 
-// Departure describes how clients notice that their replica left. Each notices after a delay drawn
-// uniformly between From and To, and hangs without updates until then.
+// Departure describes how proxies notice that their replica is gone. Each one notices after a
+// random delay between MinNoticeDelay and MaxNoticeDelay, and receives no updates until then.
 type Departure struct {
 	From, To time.Duration
 	// Observed holds measured delays. If it is not empty, delays are drawn from it instead.
 	Observed []time.Duration
-	// Stops is when, after leaving, a replica that is still in the ServiceRules stops responding,
-	// drawn uniformly. Before From it accepts connections, which end with the others. Between From
-	// and Stops it refuses them.
+	// Stops is the range of delays after which a departed replica that kube-proxy still routes to
+	// stops responding. Until MinNoticeDelay the replica accepts connections, which end with the
+	// existing ones. After that it refuses them until it stops responding.
 	Stops Span
-	// Drains sends GOAWAY immediately. Clients that close on GOAWAY leave at once; the others leave
-	// when the server closes the connection or their age expires.
+	// Drains is true if the replica sends GOAWAY immediately. Clients that close on GOAWAY leave at
+	// once; the others leave when the server closes the connection or their age expires.
 	Drains bool
 }
 
 // Cut returns a Departure in which connections end immediately, as with SIGKILL and SIGTERM
-// (RuleTerm).
+// (RuleSIGTERMClosesStreams).
 func Cut() Departure { return Departure{} }
 
 // Drain returns a graceful Departure: the server sends GOAWAY and closes connections after
@@ -160,7 +162,7 @@ func Every(interval, end time.Duration) []time.Duration {
 	return out
 }
 
-// FirstReplicas returns the replica numbers 0 to n-1, for use with Leave.
+// FirstReplicas returns the replica numbers 0 to n-1, for use with ReplicaLeaveEvents.
 func FirstReplicas(n int) []int {
 	out := make([]int, max(n, 0))
 	for i := range out {
@@ -178,7 +180,7 @@ type Restart struct {
 	How        Departure
 }
 
-// Events returns the events of the restart, or nil if Batch is less than 1.
+// Events returns the events of the restart, or nil if BatchSize is less than 1.
 func (r Restart) Events() []Event {
 	if r.Batch < 1 {
 		return nil

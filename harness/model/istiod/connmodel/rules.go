@@ -9,14 +9,14 @@ import (
 // connections can reach. It may include replicas that have left and omit Ready ones. An empty list
 // refuses every connection.
 type ServiceRules struct {
-	Since    Span // drawn uniformly
+	Since    Span // the time is drawn uniformly from this range
 	Replicas []int
 }
 
-// Span is the interval in which something happened.
+// Span is a time range in which an event happens.
 type Span struct{ From, To time.Duration }
 
-// DialTimeout is how long pilot-agent waits for an unresponsive replica (RuleDial).
+// DialTimeout is how long pilot-agent waits for an unresponsive replica (RuleDialTimeout).
 const DialTimeout = 5 * time.Second
 
 // validateRules checks that the rules start at time 0, are in order, and name only replicas that

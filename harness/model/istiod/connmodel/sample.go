@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// Sample holds one value from each of several runs, sorted. Missing counts runs in which the event
-// did not happen by the last reading; they rank above all values.
+// Sample holds one value from each of several simulated runs, sorted. RunsWithoutValue counts the
+// runs in which the measured event did not happen by the last reading; they rank above all values.
 type Sample struct {
 	Values  []float64 // sorted
 	Missing int

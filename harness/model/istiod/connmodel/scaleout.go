@@ -33,7 +33,8 @@ func (s ScaleOut) FinalPool() ProxyPool {
 	return ProxyPool{s.Connections + s.Joining, s.To, s.Lifetime}
 }
 
-// Unmoved returns the fraction of connections that have not yet chosen among all replicas at t.
+// Unmoved returns the fraction of connections that, at time t, still date from before the
+// scale-out.
 func (s ScaleOut) Unmoved(t time.Duration) float64 {
 	all := s.Connections + s.Joining
 	if all <= 0 {
@@ -42,8 +43,10 @@ func (s ScaleOut) Unmoved(t time.Duration) float64 {
 	return s.Lifetime.Unmoved(t) * float64(s.Connections) / float64(all)
 }
 
-// CoV is sqrt(unmoved^2*(To-From)/From*(1-1/N) + baseline^2) at t: the root mean square
-// over runs, which is exact for clients that reconnect at once.
+// CoV returns the expected coefficient of variation of connections per replica at time t. It is the
+// root mean square over runs, which is exact for clients that reconnect at once:
+// sqrt(FractionNotRebalanced^2 * (ReplicasAfter-ReplicasBefore)/ReplicasBefore * (1-1/connections)
+// + BaselineCoV^2).
 func (s ScaleOut) CoV(t time.Duration) float64 {
 	return excess(s.Unmoved(t), float64(s.From), s.FinalPool())
 }
@@ -58,7 +61,8 @@ func excess(unmoved, carriers float64, f ProxyPool) float64 {
 	return math.Sqrt(between*between*(1-1/float64(f.Connections)) + f.BaselineCoV()*f.BaselineCoV())
 }
 
-// concentration is the CoV of connections that all sit evenly on some of k replicas.
+// concentration returns the coefficient of variation if all connections are spread evenly over only
+// carriers of the k replicas.
 func concentration(k int, carriers float64) float64 {
 	if carriers <= 0 || float64(k) <= carriers {
 		return 0

@@ -69,7 +69,7 @@ const (
 	fails                   // failed or rejected; next it backs off
 )
 
-// never is later than anything.
+// never is a time later than any simulated event.
 const never = math.MaxFloat64
 
 // NewSimulator validates the plan and returns a Simulator for it.
@@ -175,8 +175,8 @@ func (s *Simulator) firstEnd() float64 {
 	return s.life.residual(s.uniform())
 }
 
-// scramble makes the second half of a seed, so that neighbouring seeds share no half.
-// It is the finalizer of SplitMix64.
+// scramble derives the second half of a random seed from the first, so that neighbouring seeds
+// differ in both halves. It is the finalizer of SplitMix64.
 func scramble(x uint64) uint64 {
 	x += 0x9e3779b97f4a7c15
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
@@ -187,7 +187,7 @@ func scramble(x uint64) uint64 {
 // uniform returns a random number in [0, 1).
 func (s *Simulator) uniform() float64 { return float64(s.rng.Uint64()>>11) / (1 << 53) }
 
-// choices are the replicas among which a connection chooses.
+// choices returns the replicas that a new connection can reach.
 func (s *Simulator) choices() []int32 {
 	if len(s.plan.Rules) > 0 {
 		return s.routable
@@ -232,7 +232,7 @@ func (s *Simulator) newConnection() int32 {
 	return i
 }
 
-// leave takes a replica away. Its connections hang until they notice.
+// leave removes a replica. Its connections hang until their clients notice.
 func (s *Simulator) leave(replica int32, how Departure, t float64) {
 	for i, r := range s.ready {
 		if r == replica {
@@ -398,7 +398,7 @@ func (s *Simulator) backOff(i int32, t float64) float64 {
 	return t + s.uniform()*maximum
 }
 
-// establish counts a stream that waited, and returns when its life ends.
+// establish marks a waiting stream as connected and returns when its lifetime ends.
 func (s *Simulator) establish(i int32, t float64, path *SimulatedRun) float64 {
 	s.waiting--
 	s.connects++
@@ -407,7 +407,7 @@ func (s *Simulator) establish(i int32, t float64, path *SimulatedRun) float64 {
 		s.orphaned[i] = -1
 		s.lastOrphan = t
 	}
-	if gone := s.gone[s.where[i]]; gone.left { // it is cut with the others
+	if gone := s.gone[s.where[i]]; gone.left { // the stream ends together with the departed replica's other connections
 		s.state[i] = hangs
 		s.hanging++
 		return max(t, s.between(gone.cut, gone.over))

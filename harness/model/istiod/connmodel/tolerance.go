@@ -7,21 +7,22 @@ import (
 	"time"
 )
 
-// Tolerance is how far one run may deviate from the bands and still be normal. Readings within a
-// run are correlated, so the limits are quantiles of the simulated runs' own deviations rather than
-// binomial limits.
+// Tolerance is how far an observed run may deviate from the simulated runs and still count as
+// normal. The limits are quantiles of the simulated runs' own deviations. Binomial limits would not
+// fit, because readings within a run are correlated.
 type Tolerance struct {
 	Readings int
 	// Scatter limits the root mean square distance of a run's readings from the means, in standard
 	// deviations. 99.9 % of the simulated runs stay within it.
 	Scatter  float64
-	Distance float64 // the same limit for the single farthest reading
+	Distance float64 // like MaxRMSDeviation, but for the single farthest reading
 
-	// The extrapolated extremes of both limits; see Sample.ExtremeRange.
+	// The extrapolated extremes of both limits; see Sample.ExtrapolatedRange.
 	scatterReach, distanceReach float64
 }
 
-// tolerance returns the bands of some readings, and their tolerance.
+// tolerance returns the bands at the given reading indexes and the tolerance for comparing a run
+// with them.
 func (b *Bands) tolerance(m Metric, readings []int) ([]Band, Tolerance) {
 	bands := make([]Band, len(readings))
 	scatter, farthest := make([]float64, b.Runs), make([]float64, b.Runs)
@@ -66,8 +67,8 @@ type Outcome struct {
 	// variation can explain.
 	WithinChance bool
 	Outside      int     // readings outside the band
-	Share        float64 // Outside as a fraction of all readings
-	Scatter      float64 // see Tolerance
+	Share        float64 // ReadingsOutsideBand as a fraction of all readings
+	Scatter      float64 // in standard deviations; see Tolerance.MaxRMSDeviation
 	Distance     float64 // largest distance from the mean, in standard deviations
 	Worst        Observation
 	WorstBand    Band
@@ -99,7 +100,8 @@ func (b *Bands) Check(m Metric, observed []Observation) (Outcome, error) {
 	return b.compare(m, observed, readings, bands, tolerance), nil
 }
 
-// compare computes the Outcome. readings and bands hold each observation's reading index and band.
+// compare computes the BandCheckResult. readings and bands hold each observation's reading index
+// and band.
 func (b *Bands) compare(m Metric, observed []Observation, readings []int, bands []Band, tolerance Tolerance) Outcome {
 	out := Outcome{Metric: m, Tolerance: tolerance, Distance: -1}
 	for i, o := range observed {

@@ -2,9 +2,9 @@
 // Go runtime derive from it, and how many CFS periods can have been throttled for a given usage. It
 // does no I/O.
 //
-// In each Period the kernel grants a cgroup its Quota of CPU time, in per-CPU slices. A task that
-// finds no quota left waits for the next period, and a period that ends with a waiting task counts
-// as throttled. Of consecutive idle periods, only the first is counted.
+// In each CFS period the kernel grants a cgroup its quota of CPU time, in per-CPU slices. A task
+// that finds no quota left waits for the next period, and a period that ends with a waiting task
+// counts as throttled. Of consecutive idle periods, only the first is counted.
 package cpumodel
 
 import (
@@ -19,7 +19,7 @@ import (
 const (
 	// Period is the CFS period that the kubelet sets, which is also the kernel's default.
 	Period = 100 * time.Millisecond
-	// Slice is what a CPU takes of the quota at a time (sched_cfs_bandwidth_slice_us).
+	// Slice is how much of the CFS quota one CPU takes at a time (sched_cfs_bandwidth_slice_us).
 	Slice = 5 * time.Millisecond
 	// Tick is how long a CPU can overrun its slice. Distribution kernels check at least 250 times
 	// per second.
@@ -32,7 +32,7 @@ type Limit int
 // Core is a limit of one core.
 const Core Limit = 1000
 
-// String is such as "600m" or "2".
+// String formats the limit as a Kubernetes quantity, such as "600m" or "2".
 func (l Limit) String() string {
 	if l%Core == 0 {
 		return strconv.Itoa(int(l / Core))
@@ -55,7 +55,7 @@ func (l Limit) MarshalJSON() ([]byte, error) { return json.Marshal(l.String()) }
 func (l *Limit) UnmarshalJSON(raw []byte) error {
 	text := string(raw)
 	if err := json.Unmarshal(raw, &text); err != nil {
-		text = string(raw) // a number
+		text = string(raw) // an unquoted JSON number
 	}
 	if !pattern.MatchString(text) {
 		return fmt.Errorf("%s is no number of cores: expected thousandths such as \"600m\", or cores such as 1 or \"1.5\"", raw)
@@ -73,11 +73,11 @@ func (l *Limit) UnmarshalJSON(raw []byte) error {
 // Cores returns the limit in cores.
 func (l Limit) Cores() float64 { return float64(l) / float64(Core) }
 
-// Quota is the CPU time of one period.
+// Quota returns the CPU time that the limit allows in one CFS period.
 func (l Limit) Quota() time.Duration { return Period * time.Duration(l) / time.Duration(Core) }
 
-// ChartProcs is GOMAXPROCS as Istio's chart sets it up to 1.31: the limit rounded up.
-// Later charts leave it to Go, see RuntimeProcs.
+// ChartProcs returns GOMAXPROCS as Istio's Helm chart sets it up to 1.31: the CPU limit rounded up.
+// Later charts leave it to the Go runtime; see RuntimeGOMAXPROCS.
 func (l Limit) ChartProcs() int { return int((l + Core - 1) / Core) }
 
 // RuntimeProcs returns the default GOMAXPROCS of Go 1.25 and later: the limit rounded up, at least
@@ -89,7 +89,7 @@ func MaxPeriods(span time.Duration) int64 { return int64(span/Period) + 1 }
 
 // Burst describes CPU-bound work that only the limit slows down.
 type Burst struct {
-	// Took is the wall-clock duration, and Throttled the number of throttled periods.
+	// Took is the wall-clock duration of the work.
 	Took      time.Duration
 	Throttled int
 }
@@ -120,7 +120,7 @@ type Cgroup struct {
 // CPUStats holds the increase of a cgroup's CPU counters over Span.
 type CPUStats struct {
 	Span time.Duration
-	// Use is the CPU time used. Lost is the throttled time, summed over all CPUs.
+	// Use is the CPU time used. ThrottledTime is summed over all CPUs.
 	Use, Lost          time.Duration
 	Periods, Throttled int64
 }

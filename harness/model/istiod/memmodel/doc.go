@@ -10,9 +10,10 @@
 // The coefficients and the exponent (1, 3/4 or 1/2) are empirical. They are fitted, by least
 // squares of relative errors, to the committed Measurements of real istiod processes. A prediction
 // is an interval for one more measurement with the same program, settings and kind of mesh (ten
-// endpoints per service). Anything else is an extrapolation from the setup that Source describes.
+// endpoints per service). Anything else is an extrapolation from the setup that MeasurementSetup
+// describes.
 //
 //	all, err := memmodel.Measurements()
 //	fit, err := memmodel.FitQuantity(memmodel.Burst, all)
-//	fit.Predict(memmodel.Load{Connections: 400, Endpoints: 2000, Visible: 2000}, 0.95)
+//	fit.Predict(memmodel.Load{Connections: 400, Endpoints: 2000, EndpointsPerProxy: 2000}, 0.95)
 package memmodel

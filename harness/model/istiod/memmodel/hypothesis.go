@@ -2,8 +2,8 @@ package memmodel
 
 import "fmt"
 
-// Hypothesis is a user-supplied memory formula: Base bytes for istiod itself, plus PerPair bytes
-// for each pair of a connection and a mesh endpoint.
+// Hypothesis is a user-supplied formula for istiod's memory use: a fixed base, plus a cost for each
+// pair of a proxy connection and a mesh endpoint.
 type Hypothesis struct{ Base, PerPair float64 }
 
 // ReportedHypothesis returns the formula that an operator of a large mesh fitted to the daily

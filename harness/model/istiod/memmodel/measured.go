@@ -33,19 +33,20 @@ type Measurement struct {
 	Load
 	// Idle is the peak resident memory of a replica without connections.
 	Idle float64 `json:"idle"`
-	// LiveIdle, LiveRamp and LiveBurst are live heaps: without a connection, after the
-	// slow ramp, and after the burst.
+	// LiveIdle, RampLiveHeap and BurstLiveHeap are the heap sizes after garbage collection: without
+	// connections, after proxies connected one by one, and after they connected all at once.
 	LiveIdle  float64 `json:"liveIdle"`
 	LiveRamp  float64 `json:"liveRamp"`
 	LiveBurst float64 `json:"liveBurst"`
 	Ramp      float64 `json:"ramp"`
 	Push      float64 `json:"push"`
 	Burst     float64 `json:"burst"`
-	// CPURamp, CPUPush and CPUBurst are seconds of CPU of a whole phase.
+	// CPURamp, PushCPUSeconds and BurstCPUSeconds are the CPU time that istiod used in each phase.
 	CPURamp  float64 `json:"cpuRamp"`
 	CPUPush  float64 `json:"cpuPush"`
 	CPUBurst float64 `json:"cpuBurst"`
-	// Sent is how many bytes of configuration one connection was sent in the burst.
+	// Sent is how many bytes of configuration each proxy received when all proxies connected at
+	// once.
 	Sent float64 `json:"sent"`
 }
 
@@ -79,7 +80,8 @@ func Measurements() ([]Measurement, error) {
 	return out, nil
 }
 
-// ErrUnknownQuantity is a programming error.
+// ErrUnknownQuantity is returned for a Quantity that this package does not define, which indicates
+// a programming error.
 var ErrUnknownQuantity = errors.New("unknown quantity of memory")
 
 // ObservationsOf returns all observations of a quantity, or none if it is unknown.

@@ -10,9 +10,9 @@ import (
 
 // Load holds the inputs that determine a replica's memory use.
 type Load struct {
-	// Connections of proxies to the replica.
+	// Connections is the number of proxies connected to the replica.
 	Connections int `json:"connections"`
-	// Endpoints of all services in the mesh.
+	// Endpoints is the number of endpoints of all Services in the mesh.
 	Endpoints int `json:"endpoints"`
 	// Visible is how many endpoints each proxy's configuration contains: all, or those that its
 	// Sidecar resource selects.
@@ -47,7 +47,7 @@ func TermNames() [terms]string {
 	return [terms]string{"istiod alone", "per endpoint", "per connection", "per connection and visible endpoint (to the exponent)"}
 }
 
-// Observation is a measured number of bytes, more than 0.
+// Observation is the memory use measured under one load. Bytes must be above 0.
 type Observation struct {
 	Load
 	Bytes float64
@@ -55,16 +55,16 @@ type Observation struct {
 
 // Regression is a memory formula fitted to measurements. Its errors are relative to the value.
 type Regression struct {
-	// Exponent of the visible endpoints in the last term.
+	// Exponent is the power to which the formula's last term raises the endpoints per proxy.
 	Exponent float64
-	// Coefficients of the terms, in bytes.
+	// Coefficients holds the fitted coefficient of each term of the formula, in bytes.
 	Coefficients [terms]float64
 	// Scatter is the relative standard deviation of the measurements around the fit.
 	Scatter float64
 	// DegreesOfFreedom is the number of measurements minus the number of fitted parameters.
 	DegreesOfFreedom int
-	// spread is the inverse of the normal equations' matrix: times the square of
-	// Scatter, the covariance of the coefficients.
+	// spread is the inverse of the normal equations' matrix. Multiplied by the square of
+	// RelativeStdDev, it gives the covariance of the coefficients.
 	spread [terms][terms]float64
 }
 
@@ -136,7 +136,7 @@ type Interval struct{ Value, Low, High float64 }
 // Contains reports whether v lies within the bounds, inclusive.
 func (i Interval) Contains(v float64) bool { return i.Low <= v && v <= i.High }
 
-// Term is a coefficient in bytes, with its confidence interval at a level such as 0.95.
+// Term returns one coefficient in bytes, with its confidence interval at a level such as 0.95.
 func (l Regression) Term(term int, level float64) Interval {
 	off := stats.StudentQuantile(level, l.DegreesOfFreedom) * l.Scatter * math.Sqrt(l.spread[term][term])
 	v := l.Coefficients[term]
@@ -166,8 +166,8 @@ func (l Regression) Predict(load Load, level float64) Interval {
 	return Interval{v, max(0, v-off), v + off}
 }
 
-// inverse inverts a symmetric matrix by elimination, ok false where it has no inverse. It
-// is scaled to a diagonal of ones first: terms differ by many orders of magnitude.
+// inverse inverts a symmetric matrix by elimination; ok is false if it is singular. The matrix is
+// first scaled to a diagonal of ones, because the terms differ by many orders of magnitude.
 func inverse(m [terms][terms]float64) (_ [terms][terms]float64, ok bool) {
 	const singular = 1e-10
 	var scale [terms]float64

@@ -9,12 +9,12 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 )
 
-// state is one run of a case.
+// state holds the model's state while one test case runs.
 type state struct {
 	c       Case
 	rules   rollouts.Rules
-	trace   rollouts.Trace    // rollback; in a script: since the last move
-	machine *rollouts.Machine // script
+	trace   rollouts.Trace    // the whole rollback or, in a script case, the reconciles since the last move
+	machine *rollouts.Machine // set only in script cases
 }
 
 type runFunc = func(*state) error
@@ -171,7 +171,7 @@ func compileEvent(words []string) (runFunc, error) {
 	}, err
 }
 
-// because compares the basis of the first row that has the largest weight.
+// because checks the source reference of the first trace row that has the highest canary weight.
 func because(s *state, want string) error {
 	var best rollouts.Row
 	for _, r := range s.trace.Rows {

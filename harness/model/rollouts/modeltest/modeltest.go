@@ -9,8 +9,8 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 )
 
-// RunCorpus runs every *.test file of a folder, one subtest for a case and a group of
-// versions. A folder without cases fails.
+// RunCorpus runs each case of the *.test files in dir as one subtest per release group. It fails
+// the test if there are no cases.
 func RunCorpus(t *testing.T, dir string) {
 	t.Helper()
 	corpustest.RunDir(t, dir, Parse, func(c Case) {

@@ -7,7 +7,7 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 )
 
-// settleLimit is far above what any case needs.
+// settleLimit caps the reconciles after one move. It is far above what any test case needs.
 const settleLimit = 200
 
 // compileMove parses a move; known is false if the line is a check. After a move the controller

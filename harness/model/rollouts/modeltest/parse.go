@@ -10,7 +10,8 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 )
 
-// Case is one "at" block. It runs for each version group declared before it.
+// Case is one test case of a corpus file. It runs for each release group that the file declares
+// before it.
 type Case struct {
 	*corpustest.Block[*state]
 	Groups []rollouts.Group

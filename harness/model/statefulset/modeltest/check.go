@@ -10,17 +10,17 @@ import (
 	"reckon.dev/reckon/harness/model/statefulset"
 )
 
-// state is one run of a case.
+// state holds the model's state while one test case runs.
 type state struct {
 	c       Case
 	rules   statefulset.Rules
 	world   *statefulset.World
-	trace   statefulset.Trace   // of the last move
-	set     statefulset.Set     // history
-	history []statefulset.Event // history
+	trace   statefulset.Trace   // events caused by the last move
+	set     statefulset.Set     // used only by history cases
+	history []statefulset.Event // used only by history cases
 }
 
-// newState brings a script's set up at v1, all ready.
+// newState returns the initial state of a test case. In a script case, all pods start ready at v1.
 func newState(c Case, rules statefulset.Rules) *state {
 	s := &state{c: c, rules: rules, set: statefulset.Set{Spec: c.Spec, Template: statefulset.OldRevision}}
 	if c.Kind == "script" {
@@ -64,7 +64,7 @@ func compile(kind string, words []string) (runFunc, error) {
 	return compileTrace(words[0], rest)
 }
 
-// compileTrace checks what the last move led to.
+// compileTrace compiles a check of the events that the last move caused.
 func compileTrace(word string, rest []string) (runFunc, error) {
 	text := strings.Trim(strings.Join(rest, " "), `"`)
 	switch word {
@@ -106,7 +106,7 @@ func same[T any](what string, got, want T) error {
 	return nil
 }
 
-// pods writes the pods as a corpus does.
+// pods formats the pods in the syntax of the corpus files.
 func pods(start int, all map[int]statefulset.Pod) []string {
 	out := []string{}
 	for _, ordinal := range slices.Sorted(maps.Keys(all)) {

@@ -10,7 +10,8 @@ import (
 	"reckon.dev/reckon/harness/model/statefulset"
 )
 
-// Case is one "at" block. It runs for each version group declared before it.
+// Case is one test case of a corpus file. It runs for each release group that the file declares
+// before it.
 type Case struct {
 	*corpustest.Block[*state]
 	Groups []statefulset.Group
@@ -76,7 +77,7 @@ func (p *parser) begin(block *corpustest.Block[*state], words []string) (Case, e
 // maxNumber keeps a typo from causing a long run.
 const maxNumber corpustest.NumberLimit = 2000
 
-// numbers reads ordinals; "none" is no ordinals.
+// numbers parses a list of pod ordinals. The word "none" means an empty list.
 func numbers(words []string) ([]int, error) {
 	if len(words) == 1 && words[0] == "none" {
 		return nil, nil

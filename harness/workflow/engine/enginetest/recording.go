@@ -69,9 +69,10 @@ func AssertTamperingBreaks(t *testing.T, name, dir string, alter func(*Recording
 	})
 }
 
-// Sample returns every fourth recording, or all of them in the wide tier. Neighbours are one cell
-// on five releases, so the sample covers every release. The Makefile sets RECKON_TEST_SAMPLE to the
-// number of commits, so that consecutive commits judge different quarters.
+// Sample returns every fourth recording, or all of them in the wide test tier. Consecutive
+// recordings are one cell on five releases, so the sample covers every release. The Makefile sets
+// RECKON_TEST_SAMPLE to the number of commits, so that consecutive commits judge different
+// quarters.
 func Sample(recordings []string) []string {
 	if tier.Wide.Enabled() {
 		return recordings
@@ -174,8 +175,8 @@ func (rc *Recording) Set(i int, value any, path ...string) {
 // Drop removes record i.
 func (rc *Recording) Drop(i int) { rc.Facts = slices.Delete(rc.Facts, i, i+1) }
 
-// Insert adds a modified copy of record i after record at, with the next resourceVersion. It
-// returns the new record's index.
+// Insert adds a modified copy of an existing object record after the given position, with the next
+// resourceVersion. It returns the new record's index.
 func (rc *Recording) Insert(at, i int, change func(o *recording.Object)) int {
 	fact := rc.Facts[i]
 	object := *fact.Object

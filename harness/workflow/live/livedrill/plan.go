@@ -26,7 +26,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 )
 
-// Drill is a script to run on an existing Rollout.
+// Drill is a sequence of moves to run on an existing Rollout in the user's cluster.
 type Drill struct {
 	livewatch.Run
 	Name   string
@@ -48,11 +48,11 @@ type Plan struct {
 	// Version is the release of Argo Rollouts.
 	Version  string `json:"argoRollouts"`
 	Replicas int    `json:"replicas"`
-	// Template is the current pod template hash, and Spec is a digest of the Rollout's spec.
+	// Template is the current pod template hash, and SpecDigest is a digest of the Rollout's spec.
 	Template string `json:"template"`
 	Spec     string `json:"spec"`
-	// Writes lists every write that the drill may make. Managers lists the Rollout's other field
-	// managers.
+	// Writes lists every write that the drill may make. OtherFieldManagers lists the Rollout's
+	// other field managers.
 	Writes   []trust.Write   `json:"writes"`
 	Managers []string        `json:"managers"`
 	Moves    []PlanStep      `json:"moves"`
@@ -164,7 +164,8 @@ func RequiredTier(s rollout.Script) (trust.Tier, error) {
 	return out, nil
 }
 
-// ReadPermissions returns the RBAC permissions to watch a site and to plan drills there.
+// ReadPermissions returns the RBAC permissions needed to watch a namespace of a trusted cluster and
+// to plan drills in it.
 func ReadPermissions(site livewatch.Site) []trust.Permission {
 	return append(site.Permissions(), trust.Permission{Namespace: site.Namespace, Resource: autoscalers, Verbs: []string{"list"}})
 }

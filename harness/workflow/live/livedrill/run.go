@@ -43,7 +43,8 @@ func IsStop(err error) bool {
 // Result is the result of Execute.
 type Result struct {
 	Dir engine.RunDir
-	// Run has no outcome if the drill ended before anything happened to the Rollout.
+	// Run holds the judged run. It has no outcome if the drill ended before anything happened to
+	// the Rollout.
 	Run report.RunData
 	// Restored describes the state in which the Rollout was left. It is empty if the drill did not
 	// start or the restore failed.
@@ -255,8 +256,8 @@ func (w *supervisor) check(now *infer.RolloutState, r *infer.MoveDetector) error
 // errInterference makes a run invalid.
 var errInterference = errors.New("somebody else changed what the drill holds")
 
-// matches reports whether a is the awaited move. Any change of the steps matches, but a replica
-// count or revision in the script must be equal.
+// matches reports whether an observed move is the one that the drill is waiting for. Any change of
+// the canary steps matches, but a replica count or revision that the drill specifies must be equal.
 func (w *supervisor) matches(a infer.ObservedMove) bool {
 	switch want := *w.awaited; {
 	case want.Steps != nil || want.Keyword == rollout.MoveDropLastWeight:

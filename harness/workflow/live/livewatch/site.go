@@ -71,7 +71,7 @@ func (n watchedResource) permission() trust.Permission {
 	return trust.Permission{Namespace: n.namespace, Resource: n.GroupResource().String(), Verbs: reading}
 }
 
-// Permissions returns the RBAC permissions needed to watch the site.
+// Permissions returns the RBAC permissions needed to watch the site's namespace.
 func (s Site) Permissions() []trust.Permission {
 	var out []trust.Permission
 	for _, n := range s.resources() {

@@ -28,13 +28,14 @@ const (
 // Tier is a level of access to a cluster.
 type Tier string
 
-// Access tiers. Of Watch, Status and Template, each includes the previous one.
+// Access tiers. Of TierWatch, TierStatus and TierTemplate, each includes the previous one.
 const (
 	// Watch allows only reads.
 	Watch Tier = "watch"
-	// Status also allows patching a Rollout's status: abort, retry and promote.
+	// Status allows reads and patches to a Rollout's status: abort, retry and promote.
 	Status Tier = "status"
-	// Template also allows patching a Rollout's spec: pod template, steps and replicas.
+	// Template allows reads and patches to a Rollout's status and spec: pod template, steps and
+	// replicas.
 	Template Tier = "template"
 	// Jobs allows creating Jobs that run campaigns. It grants no access to Rollouts.
 	Jobs Tier = "jobs"
@@ -57,7 +58,7 @@ type Cluster struct {
 	// Context is the kubeconfig context that was used to create the entry.
 	Context string `json:"context"`
 	Server  string `json:"server"`
-	// CA is the fingerprint of the certificate authority, see Fingerprint.
+	// CA is the fingerprint of the certificate authority, see CertificateFingerprint.
 	CA string `json:"ca"`
 	// UID is the UID of the kube-system namespace. It changes only if the cluster is recreated.
 	UID        string   `json:"uid"`

@@ -16,7 +16,7 @@ type Issue struct {
 	// URL links to the report, and Summary describes it in one sentence.
 	URL     string `json:"url"`
 	Summary string `json:"about"`
-	// Bad and Good are the affected and unaffected versions according to the report.
+	// Bad and UnaffectedVersion are the affected and unaffected versions according to the report.
 	Bad  string `json:"bad"`
 	Good string `json:"good"`
 	// Source cites the controller's source code (file, line and version) if it contradicts the

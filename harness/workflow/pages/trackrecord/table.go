@@ -25,7 +25,8 @@ Made of [public-issues.yaml](public-issues.yaml) and of the verdicts in [baselin
 // NotRun is the text shown for a cell without a committed recording.
 const NotRun = "not run"
 
-// Write writes the issues and their cells as Markdown. Cells without a recording are marked NotRun.
+// Write writes the issues and their cells as Markdown. Cells without a recording are marked
+// NotRunLabel.
 func Write(w io.Writer, issues []Issue, recorded []Baseline) error {
 	var b strings.Builder
 	b.WriteString(head)
